@@ -1,5 +1,6 @@
 using Failover.Core.Memory;
 using Failover.Core.Replication;
+using Failover.Core.Store.Pages;
 
 namespace Failover.Storage;
 
@@ -49,7 +50,7 @@ internal sealed partial class NodeFiles
         var first = slot.Pin is { } pin ? _log.SegmentOf(pin) : end;
         return () =>
         {
-            var replay = ReadBase(_disk, _layout, entry);
+            var replay = ReadBase(_disk, _layout, entry, _options.Pages);
             ReadSections(entry, first, end, replay.Read);
             return replay.Result();
         };
@@ -68,7 +69,7 @@ internal sealed partial class NodeFiles
         );
         var replay = new SharedReplay(
             shared,
-            (entry, memory) => ReadBase(disk, layout, entry, memory, progress),
+            (entry, memory) => ReadBase(disk, layout, entry, options.Pages, memory, progress),
             progress
         );
         log.Recover(replay.Read);
@@ -155,6 +156,7 @@ internal sealed partial class NodeFiles
         IDisk disk,
         StoreLayout layout,
         CatalogEntry entry,
+        PagePool? pages,
         MemoryAccount? memory = null,
         LoadProgress? progress = null
     )
@@ -164,11 +166,13 @@ internal sealed partial class NodeFiles
             if (entry.PrivateEnd > 0)
                 return PartitionDirectory.Read(disk, layout.Retired(entry), entry.PrivateEnd);
             if (entry.Snapshot == 0)
-                return new ReplicaReplay(entry.Id, Snapshot.Empty, memory);
-            var file = SnapshotFile.Read(disk, layout.Snapshot(entry), progress);
-            return file.Data == entry.Id
-                ? new ReplicaReplay(entry.Id, file.Snapshot, memory)
-                : throw new CorruptFileException(layout.Snapshot(entry), 0, "belongs to another replica");
+                return new ReplicaReplay(entry.Id, Snapshot.Empty, memory, pages);
+            var file = SnapshotFile.Read(disk, layout.Snapshot(entry), pages, progress);
+            if (file.Data != entry.Id)
+                throw new CorruptFileException(layout.Snapshot(entry), 0, "belongs to another replica");
+            var replay = new ReplicaReplay(entry.Id, file.Snapshot, memory, pages);
+            file.Snapshot.Entries.Unpin();
+            return replay;
         }
         catch (IOException e) when (e is FileNotFoundException or DirectoryNotFoundException)
         {

@@ -149,8 +149,10 @@ internal sealed partial class NodeStore
         var job = _files.Install(session.Partition, snapshot);
         _held[session.Partition] = [];
         _installs.Run(job.Write, failure =>
-            Post(new(session, new StoreOperation.Installed(job, failure), snapshot.At))
-        );
+        {
+            snapshot.Entries.Unpin();
+            Post(new(session, new StoreOperation.Installed(job, failure), snapshot.At));
+        });
     }
 
     private void StartCheckpoint(StoreSession session, StoreOperation.Checkpoint request)
@@ -159,6 +161,7 @@ internal sealed partial class NodeStore
         var job = _files.Checkpoint(session.Partition, request.Snapshot, request.Tail);
         _checkpoints.Run(job.Write, failure =>
         {
+            request.Snapshot.Entries.Unpin();
             if (failure is null)
                 Post(new(session, new StoreOperation.Written(job, request)));
             else if (failure is OperationCanceledException)

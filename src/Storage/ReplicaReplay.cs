@@ -1,12 +1,18 @@
 using Failover.Core.Memory;
 using Failover.Core.Replication;
+using Failover.Core.Store.Pages;
 
 namespace Failover.Storage;
 
 /// <summary>Rebuilds one replica from its snapshot and its sections of a log.</summary>
-internal sealed class ReplicaReplay(DataId data, Snapshot snapshot, MemoryAccount? memory = null)
+internal sealed class ReplicaReplay(
+    DataId data,
+    Snapshot snapshot,
+    MemoryAccount? memory = null,
+    PagePool? pages = null
+)
 {
-    private readonly Replay _replay = new(snapshot, ReplicaOptions.DefaultSessionCapacity) { Memory = memory };
+    private readonly Replay _replay = new(snapshot, ReplicaOptions.DefaultSessionCapacity, pages) { Memory = memory };
 
     /// <summary>The snapshot itself is not kept: it would hold on to every item that the log overwrites.</summary>
     private readonly Position _start = snapshot.At;

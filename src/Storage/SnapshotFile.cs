@@ -1,5 +1,6 @@
 using Failover.Core.Replication;
 using Failover.Core.Store;
+using Failover.Core.Store.Pages;
 
 namespace Failover.Storage;
 
@@ -83,7 +84,7 @@ internal sealed record SnapshotFile(DataId Data, long FirstFrame, Snapshot Snaps
 
     /// <exception cref="CorruptFileException">The checksum does not match.</exception>
     /// <exception cref="UnknownFormatException">A later release wrote it.</exception>
-    public static SnapshotFile Read(IDisk disk, string path, LoadProgress? progress = null)
+    public static SnapshotFile Read(IDisk disk, string path, PagePool? pages = null, LoadProgress? progress = null)
     {
         using var file = new BufferedStream(disk.OpenRead(path), ChunkBytes);
         using var reader = new BinaryReader(file);
@@ -99,7 +100,7 @@ internal sealed record SnapshotFile(DataId Data, long FirstFrame, Snapshot Snaps
                         .ReadList(r => r.ReadPosition())
                         .Select(start => new EpochStart(start.Epoch, start.Sequence)),
                 ],
-                isLegacy ? Format3Codec.ReadMap(reader) : ReadMap(reader, progress),
+                isLegacy ? Format3Codec.ReadMap(reader) : ReadMap(reader, pages, progress),
                 SessionCodec.Read(reader.ReadExactly(file.Length - file.Position))
             );
             return new SnapshotFile(data, firstFrame, snapshot);
@@ -145,16 +146,16 @@ internal sealed record SnapshotFile(DataId Data, long FirstFrame, Snapshot Snaps
         writer.Write(0);
     }
 
-    private static StoredMap ReadMap(BinaryReader reader, LoadProgress? progress)
+    private static StoredMap ReadMap(BinaryReader reader, PagePool? pages, LoadProgress? progress)
     {
-        var (map, buffer) = (new StoredMap(), new PackedBuffer());
+        var (map, buffer) = (new ReplicatedMap(pages), new PackedBuffer());
         while (reader.ReadInt32() is > 0 and var length)
         {
             var chunk = buffer.GetMemory(length)[..length];
             reader.BaseStream.ReadExactly(chunk.Span);
-            MapCodec.Load(map, chunk);
+            MapCodec.Load(map.Entries, chunk);
             progress?.Advance(length);
         }
-        return map;
+        return map.HandOver();
     }
 }

@@ -1,3 +1,5 @@
+using Failover.Core.Store.Pages;
+
 namespace Failover.Storage;
 
 /// <summary>How a node's log uses the disk.</summary>
@@ -11,6 +13,9 @@ internal sealed record StorageOptions(int SegmentBytes = 16 << 20, int GroupByte
 {
     /// <summary>Measures how long obsolete segments have been kept.</summary>
     public TimeProvider Time { get; init; } = TimeProvider.System;
+
+    /// <summary>Where recovered data is loaded. Null allocates ordinary arrays.</summary>
+    public PagePool? Pages { get; init; }
 
     /// <summary>Follows the recovery at start-up, and limits its memory.</summary>
     public LoadProgress? Loading { get; init; }

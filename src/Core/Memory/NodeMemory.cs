@@ -1,7 +1,9 @@
+using Failover.Core.Store.Pages;
+
 namespace Failover.Core.Memory;
 
 /// <summary>How much of each share of its budget a node uses. Thread-safe.</summary>
-internal sealed class NodeMemory(MemoryBudget budget)
+internal sealed class NodeMemory(MemoryBudget budget, SlabPool? pages = null)
 {
     private readonly long[] _used = new long[Enum.GetValues<MemoryUse>().Length];
     private volatile ImmutableDictionary<NodeId, long> _peerLimits = ImmutableDictionary<NodeId, long>.Empty;
@@ -9,6 +11,9 @@ internal sealed class NodeMemory(MemoryBudget budget)
     private long _forwarded;
 
     public MemoryBudget Budget => budget;
+
+    /// <summary>The pages of all replicas. Null allocates ordinary arrays.</summary>
+    public SlabPool? Pages => pages;
 
     /// <summary>The number of open accounts, and at least 1.</summary>
     public int Replicas => Math.Max(1, Volatile.Read(ref _replicas));
@@ -76,7 +81,10 @@ internal sealed class NodeMemory(MemoryBudget budget)
         var reserve = Math.Max(0, used[(int)MemoryUse.Data] - budget[MemoryUse.Data]);
         used[(int)MemoryUse.Data] -= reserve;
         used[(int)MemoryUse.Reserve] = reserve;
-        used[(int)MemoryUse.Runtime] = Math.Max(0, heapBytes - (used.Sum() - used[(int)MemoryUse.Runtime]));
+        used[(int)MemoryUse.Runtime] = Math.Max(
+            0,
+            heapBytes - (pages?.FreeBytes ?? 0) - (used.Sum() - used[(int)MemoryUse.Runtime])
+        );
         return [.. Enum.GetValues<MemoryUse>().Select(use => new MemoryShare(use, used[(int)use], budget[use]))];
     }
 }

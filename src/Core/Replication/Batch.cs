@@ -154,8 +154,10 @@ internal sealed class Batch
 }
 
 /// <summary>A slow request that runs on a copy of the map, away from the event loop.</summary>
-internal sealed class DetachedRequest(ReplicaInput.Write request, Batch batch)
+internal sealed class DetachedRequest(ReplicaInput.Write request, Batch batch, StoredMap map)
 {
+    private readonly StoredMap _map = map;
+
     public ReplicaInput.Write Request => request;
     public Batch Batch => batch;
     public Instant StartedAt { get; private init; }
@@ -168,8 +170,11 @@ internal sealed class DetachedRequest(ReplicaInput.Write request, Batch batch)
         bool isAbandoned = false
     )
     {
-        var detached = new DetachedRequest(request, new Batch()) { StartedAt = context.Now };
-        detached.Batch.Open(context, context.Data.Map.Snapshot(), time);
+        var detached = new DetachedRequest(request, new Batch(), context.Data.Entries.Copy(lends: true))
+        {
+            StartedAt = context.Now,
+        };
+        detached.Batch.Open(context, detached._map, time);
         (detached.Batch.Keys.IsAbandoned, detached.Batch.Keys.Capacity) = (isAbandoned, context.Memory.Capacity);
         context.Emit(new ReplicaEffect.RunDetached(detached));
         return detached;
@@ -182,4 +187,7 @@ internal sealed class DetachedRequest(ReplicaInput.Write request, Batch batch)
         executor.BeginTurn();
         Outcome = batch.Run(request.Command, request.Session, executor);
     }
+
+    /// <summary>Releases its copy of the map, after the run. Its outcome and its entries stay valid.</summary>
+    public void Unpin() => _map.Unpin();
 }

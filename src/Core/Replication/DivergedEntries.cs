@@ -50,7 +50,11 @@ internal static class DivergedEntries
         var tail = new DivergedTail(
             context.Options.Partition,
             after,
-            [.. written.OrderBy(i => i.Version).Select(i => KeyValuePair.Create(i.Key, i.ViewAt(map.Time)))],
+            [
+                .. written
+                    .OrderBy(i => i.Version)
+                    .Select(i => KeyValuePair.Create(new Bytes(i.Key.Span.ToArray()), i.ViewAt(map.Time))),
+            ],
             [.. entries.Where(e => e.Command is not Command.Barrier)]
         )
         {

@@ -127,7 +127,15 @@ internal sealed class Follower(ReplicaId id, long bytesPerSecond)
     public ChunkProgress? Chunks { get; set; }
 
     /// <summary>The snapshot that it is receiving because the log no longer has the entries that it needs.</summary>
-    public OutgoingSnapshot? Snapshot { get; set; }
+    public OutgoingSnapshot? Snapshot
+    {
+        get;
+        set
+        {
+            field?.Unpin();
+            field = value;
+        }
+    }
 
     /// <summary>The last entry that it does not need.</summary>
     public long UnneededThrough => Snapshot?.At.Sequence ?? Next - 1;

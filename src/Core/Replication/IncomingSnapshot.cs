@@ -1,11 +1,12 @@
 using Failover.Core.Store;
+using Failover.Core.Store.Pages;
 
 namespace Failover.Core.Replication;
 
 /// <summary>The parts of an <see cref="OutgoingSnapshot"/> that a follower has received so far.</summary>
-internal sealed class IncomingSnapshot(Position at)
+internal sealed class IncomingSnapshot(Position at, PagePool? pages)
 {
-    private readonly ReplicatedMap _map = new();
+    private readonly ReplicatedMap _map = new(pages);
     private readonly List<SessionRecord> _sessions = [];
 
     public Position At => at;
@@ -27,5 +28,8 @@ internal sealed class IncomingSnapshot(Position at)
         NextIndex++;
     }
 
-    public Snapshot Complete(ImmutableArray<EpochStart> epochs) => new(at, epochs, _map.Snapshot(), [.. _sessions]);
+    public Snapshot Complete(ImmutableArray<EpochStart> epochs) => new(at, epochs, _map.HandOver(), [.. _sessions]);
+
+    /// <summary>Frees the parts of a transfer that will not complete.</summary>
+    public void Discard() => _map.Free();
 }

@@ -33,6 +33,9 @@ internal sealed class OutgoingSnapshot
 
     public void Advance() => Current = Encode(Current.Index + 1);
 
+    /// <summary>The transfer has ended.</summary>
+    public void Unpin() => _snapshot.Entries.Unpin();
+
     private ReplicaMessage.SnapshotPart Encode(int index)
     {
         var hasMore = _chunks.MoveNext();

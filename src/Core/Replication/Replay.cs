@@ -1,5 +1,6 @@
 using Failover.Core.Memory;
 using Failover.Core.Store;
+using Failover.Core.Store.Pages;
 
 namespace Failover.Core.Replication;
 
@@ -7,14 +8,14 @@ namespace Failover.Core.Replication;
 /// Replays the log at start-up. Committed entries are applied immediately, because holding all of them would take several times the
 /// memory of the data.
 /// </summary>
-internal sealed class Replay(Snapshot from, int sessionCapacity)
+internal sealed class Replay(Snapshot from, int sessionCapacity, PagePool? pages = null)
 {
     /// <summary>Recent entries are kept for slightly lagging replicas and for the other site.</summary>
     private const int KeptEntries = 50_000;
     private const long MaxKeptBytes = 16 << 20;
 
     private readonly ReplicatedLog _log = new(from.At, from.Epochs);
-    private readonly ReplicatedMap _map = new(from.Entries);
+    private readonly ReplicatedMap _map = ReplicatedMap.From(from.Entries, pages);
     private readonly SessionTable _sessions = new(sessionCapacity, from.Sessions);
 
     /// <summary>The snapshot itself is not kept, because it would retain every item that the log overwrites.</summary>
@@ -27,9 +28,9 @@ internal sealed class Replay(Snapshot from, int sessionCapacity)
     /// <summary>The last entry read.</summary>
     public Position Last => _log.Last;
 
-    /// <summary>A snapshot of everything known to be committed.</summary>
+    /// <summary>Everything known to be committed. A replica may take over its pages, which ends the replay.</summary>
     public Snapshot Committed =>
-        new(_log.PositionAt(_commit), _log.EpochsThrough(_commit), _map.Snapshot(), _sessions.Snapshot());
+        new(_log.PositionAt(_commit), _log.EpochsThrough(_commit), _map.HandOver(), _sessions.Snapshot());
 
     /// <summary>The newest entries, without gaps: some that the snapshot covers, and all later ones.</summary>
     public ImmutableArray<LogEntry> Entries

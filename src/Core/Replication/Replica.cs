@@ -329,10 +329,11 @@ internal sealed class Replica
             var outcome = isCurrent && Primary is { HoldsLease: true } ? ended.Outcome : null;
             _context.Answer(ended.Request.Token, outcome ?? RequestOutcome.NotPrimary.Instance);
         }
-        else if (Primary?.Writes.OnDetachedEnded(ended) == true)
-        {
+
+        var isAwaited = !ended.Request.Command.IsRead && Primary?.Writes.OnDetachedEnded(ended) == true;
+        ended.Unpin();
+        if (isAwaited)
             OnFlush();
-        }
     }
 
     private void OnPersisted(Position through)

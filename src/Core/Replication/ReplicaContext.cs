@@ -139,6 +139,8 @@ internal sealed class ReplicaContext(ReplicaOptions options, ReplicaData data, P
         data.Restore(snapshot);
         if (Options.Durable)
             _effects.Add(new ReplicaEffect.Install(snapshot));
+        else
+            snapshot.Entries.Unpin();
     }
 
     /// <summary>

@@ -1,5 +1,6 @@
 using Failover.Core.Execution;
 using Failover.Core.Store;
+using Failover.Core.Store.Pages;
 
 namespace Failover.Core.Replication;
 
@@ -11,12 +12,13 @@ internal sealed partial class ReplicaData
 
     private readonly bool _isDurable;
     private readonly int _sessionCapacity;
+    private readonly PagePool? _pages;
 
     public ReplicaData(ReplicaOptions options, Snapshot recovered, ImmutableArray<LogEntry> entries, Instant now)
     {
-        (_isDurable, _sessionCapacity) = (options.Durable, options.SessionCapacity);
+        (_isDurable, _sessionCapacity, _pages) = (options.Durable, options.SessionCapacity, options.Pages);
         Log = ReplicatedLog.Behind(recovered, entries);
-        (Map, Now) = (new ReplicatedMap(recovered.Entries), now);
+        (Map, Now) = (ReplicatedMap.From(recovered.Entries, _pages), now);
         Sessions = new SessionTable(_sessionCapacity, recovered.Sessions);
         Commit = recovered.At.Sequence;
         Persisted = Log.Last;
@@ -65,11 +67,11 @@ internal sealed partial class ReplicaData
             time == 0
             || key.Length == 0
             || Entries.ItemOf(key)
-                is not { Value.Collection: { Size: > MaxRenderedBytes } or { Records: > MaxRenderedRecords } } item
+                is not { Value.Collection: { Size: > MaxRenderedBytes } or { Count: > MaxRenderedRecords } } item
         )
             return new RequestOutcome.ReadOne(Entries.Find(key, time));
         var single = new StoredMap { Time = time };
-        single.Set(item);
+        single.Set(item.Retain());
         return new RequestOutcome.ReadMany(single);
     }
 
@@ -101,7 +103,10 @@ internal sealed partial class ReplicaData
     public void Restore(Snapshot snapshot)
     {
         Log.Reset(snapshot.At, snapshot.Epochs);
-        Map = new ReplicatedMap(snapshot.Entries) { Changes = Map.Changes };
+        var replaced = Map;
+        Map = ReplicatedMap.From(snapshot.Entries, _pages);
+        Map.Changes = replaced.Changes;
+        replaced.Free();
         Clock.Reset();
         if (!Mutant.SilentSnapshot)
             Map.Changes?.Reset(snapshot.At);

@@ -1,4 +1,5 @@
 using Failover.Core.Memory;
+using Failover.Core.Store.Pages;
 
 namespace Failover.Core.Replication;
 
@@ -65,6 +66,9 @@ internal sealed record ReplicaOptions
 
     /// <summary>Its part of the node's memory, which replaces <see cref="MaxMapBytes"/> and lowers <see cref="RetainedBytes"/>.</summary>
     internal MemoryAccount? Memory { get; init; }
+
+    /// <summary>Where its data lives. Null allocates ordinary arrays.</summary>
+    internal PagePool? Pages { get; init; }
 
     /// <summary>Committed entries kept in memory for lagging replicas. A replica that needs older ones gets a snapshot.</summary>
     public int RetainedEntries { get; init; } = 50_000;

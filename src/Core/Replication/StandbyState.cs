@@ -122,6 +122,7 @@ internal sealed class StandbyState(ReplicaContext context, SwitchoverState switc
         // A primary that addresses an earlier process has not registered this one, which must attach again.
         if (replicate.For is not { Value: > 0 } run || run == context.Options.Run)
             PostponeAttach();
+        _snapshot?.Discard();
         _snapshot = null;
         if (!TryAppend(replicate.Entries))
             return;
@@ -211,7 +212,11 @@ internal sealed class StandbyState(ReplicaContext context, SwitchoverState switc
         // Installing a delayed copy of a snapshot would discard the acknowledged entries that followed it.
         var isOutdated = part.At.Sequence <= Math.Max(_data.Commit, _verified) && _log.Agrees(part.At);
         if (!isOutdated && part.Index == 0 && _snapshot?.At != part.At)
-            _snapshot = new IncomingSnapshot(part.At);
+        {
+            _snapshot?.Discard();
+            _snapshot = new IncomingSnapshot(part.At, context.Options.Pages);
+        }
+
         if (isOutdated || _snapshot is not { } incoming || incoming.At != part.At || part.Index > incoming.NextIndex)
         {
             Attach();

@@ -19,6 +19,8 @@ internal static class CacheEviction
     private const int MinScannedKeys = 256;
     private const int MaxScannedKeys = 16_384;
 
+    private static ReadOnlySpan<byte> Marker => """{"$evictable":true,"""u8;
+
     /// <summary>Evicts entries if memory is scarce. Call it after a command has been executed, and before its entry ends.</summary>
     /// <returns>False if the command stores a cache entry for which there is no room. It must be rolled back.</returns>
     public static bool MakeRoom(Command command, Keyspace keys)
@@ -37,7 +39,7 @@ internal static class CacheEviction
 
     /// <summary>The prefix of a cache's keys is the application's choice, and other keys may share it. So entries mark themselves.</summary>
     private static bool IsEntry(Bytes key, Bytes json) =>
-        json.Span.StartsWith("""{"$evictable":true,"""u8) || key.Span.IndexOf("\u001epart:"u8) >= 0;
+        json.Span.StartsWith(Marker) || key.Span.IndexOf("\u001epart:"u8) >= 0;
 
     private static void Evict(Keyspace keys, long bytes)
     {
@@ -78,5 +80,10 @@ internal static class CacheEviction
 
     private static bool IsEntry(in Item item) =>
         item.Value.Collection is null
-        && IsEntry(item.Key, item.Value.Type == DataType.Json ? item.Value.Bytes : default);
+        && IsEntry(
+            item.Key,
+            item.Value.Type == DataType.Json
+                ? item.Value.Slice(0, (int)Math.Min(item.Value.Size, Marker.Length))
+                : default
+        );
 }

@@ -1,5 +1,6 @@
 using Failover.Core.Store.Hashes;
 using Failover.Core.Store.Lists;
+using Failover.Core.Store.Pages;
 using Failover.Core.Store.Sets;
 using Failover.Core.Store.SortedSets;
 using Failover.Core.Store.Streams;
@@ -25,11 +26,17 @@ internal abstract class DataType(byte tag, string name, KeyEvents events)
     /// <summary>The approximate size of a piece of <see cref="ToJsonPieces"/>.</summary>
     public const int PieceBytes = 32 << 10;
 
+    /// <summary>The approximate size of an edit of <see cref="Rebuild"/>.</summary>
+    protected const int SliceBytes = 16 << 10;
+
     private static readonly DataType[] ByTag = [Json, String, Hash, List, UnorderedSet, SortedSet, Stream];
 
     public byte Tag => tag;
     public string Name => name;
     public KeyEvents Events => events;
+
+    /// <summary>Its values are plain bytes rather than records.</summary>
+    public virtual bool IsText => false;
 
     public static DataType Of(byte tag) => tag < ByTag.Length ? ByTag[tag] : throw Unknown(tag);
 
@@ -38,9 +45,20 @@ internal abstract class DataType(byte tag, string name, KeyEvents events)
 
     /// <summary>Must be deterministic, and must copy the arguments that it keeps.</summary>
     /// <param name="before">The current value; the default if the key is absent.</param>
+    /// <param name="space">
+    /// The pages of the live map that will store the result. The edit then consumes <paramref name="before"/>. With null, both values
+    /// stay valid, and share their memory.
+    /// </param>
     /// <returns>The default if the key must be deleted.</returns>
-    public virtual Value Edit(in Value before, byte operation, ReadOnlySpan<Bytes> arguments) =>
-        throw new InvalidDataException($"unknown {name} edit ({operation})");
+    public virtual Value Edit(
+        in Value before,
+        byte operation,
+        ReadOnlySpan<Bytes> arguments,
+        PageSpace? space = null
+    ) => throw new InvalidDataException($"unknown {name} edit ({operation})");
+
+    /// <summary>Small edits that build a <see cref="Value.Collection"/> from the empty value, so that it can be copied in slices.</summary>
+    public virtual IEnumerable<(byte Operation, Bytes[] Arguments)> Rebuild(Value value) => [];
 
     public abstract Bytes ToJson(in Value value);
 
@@ -74,7 +92,9 @@ internal abstract class DataType(byte tag, string name, KeyEvents events)
 
     private sealed class JsonType(byte tag) : DataType(tag, "string", KeyEvents.String)
     {
-        public override Bytes ToJson(in Value value) => value.Bytes;
+        public override bool IsText => true;
+
+        public override Bytes ToJson(in Value value) => value.Text;
 
         public override Effect? FromJson(Bytes key, Bytes json) => new(EffectKind.Replace, key, 0, json, Tag);
     }

@@ -1,3 +1,5 @@
+using Failover.Core.Store.Pages;
+
 namespace Failover.Core.Store;
 
 /// <summary>The numbers are part of format 6.</summary>
@@ -98,7 +100,7 @@ internal readonly record struct Effect(
             buffer.Write(argument);
     }
 
-    /// <returns>The key's item in the map's own memory, without a value if it was deleted; the default if no key changed.</returns>
+    /// <returns>The key's item, borrowed from the map, without a value if it was deleted; the default if no key changed.</returns>
     public Item ApplyTo(StoredMap map, long version)
     {
         switch (Kind)
@@ -123,32 +125,29 @@ internal readonly record struct Effect(
                 map.Settings = StoreSettings.Decode(Operand);
                 return default;
             case EffectKind.Flush:
-                map.Flush(new(Number));
+                map.Release(map.Flush(new(Number)));
                 return default;
             case EffectKind.Version or EffectKind.Event:
                 return default;
             default:
                 var after = Kind is EffectKind.Delete or EffectKind.Expire
                     ? default
-                    : Result(map.ItemOf(Kind == EffectKind.Copy ? Operand : Key), version);
-                return after.Exists ? map.Set(after) : new Item(map.Remove(Key).Key, default, version, 0);
+                    : Result(map.ItemOf(Kind == EffectKind.Copy ? Operand : Key), version, map.Pages);
+                return after.Exists ? map.Set(after) : new Item(map.Remove(Key) ? Key : default, default, version, 0);
         }
     }
 
     /// <summary>The key's next state, in the primary's overlay and in every replica's map.</summary>
     /// <param name="before">The key's item, or the source of a copy.</param>
-    public Item Result(in Item before, long version) =>
+    /// <param name="space">See <see cref="DataType.Edit"/>.</param>
+    public Item Result(in Item before, long version, PageSpace? space = null) =>
         Kind switch
         {
             EffectKind.Set => new(Key, new Value(DataType.Of(Type), Operand), version, Number),
             EffectKind.Replace => new(Key, new Value(DataType.Of(Type), Operand), version, before.Deadline),
             EffectKind.Edit
-                when DataType.Of(Type).Edit(before.Value, (byte)Number, Arguments) is { Exists: true } value => new(
-                Key,
-                value,
-                version,
-                before.Deadline
-            ),
+                when DataType.Of(Type).Edit(before.Value, (byte)Number, Arguments, space) is { Exists: true } value =>
+                new(Key, value, version, before.Deadline),
             EffectKind.Deadline => new(Key, before.Value, version, Number),
             EffectKind.Copy => new(Key, before.Value, version, before.Deadline),
             _ => default,

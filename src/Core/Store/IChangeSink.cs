@@ -12,10 +12,12 @@ internal interface IChangeSink
 {
     /// <summary>One entry may change a key several times; only the last state was ever visible.</summary>
     /// <param name="item">
-    /// Immutable. Copy a small item to retain it, because it is a slice of the log's or the map's memory. After a deletion it has the key
-    /// and the entry's version, but no value.
+    /// Borrowed, and valid only during the call. After a deletion it has the key and the entry's version, but no value.
     /// </param>
     void Changed(ChangeKind kind, in Item item);
+
+    /// <summary>A large value is about to be edited. That happens in place if no <see cref="PinnedValue"/> is left of it.</summary>
+    void Editing(in Value value) { }
 
     /// <summary>A keyspace notification. Both arguments are valid only during the call.</summary>
     void Notified(Bytes key, Bytes name) { }

@@ -1,4 +1,7 @@
+using System.Numerics;
 using System.Runtime.InteropServices;
+using Failover.Core.Store.Pages;
+using Failover.Core.Store.Trees;
 
 namespace Failover.Core.Store;
 
@@ -6,27 +9,32 @@ namespace Failover.Core.Store;
 internal readonly record struct ItemAddress(int Segment, int Offset);
 
 /// <summary>
-/// Log-structured memory (Rumble et al., FAST 2014): items are appended to segments and their keys and values never change, so the
-/// garbage collector sees one object without references for hundreds of keys, and readers may keep slices.
+/// Log-structured memory (Rumble et al., FAST 2014): items are appended to segments, where their keys and values never change. So a
+/// snapshot shares the segments, and a write copies none of them.
 /// </summary>
-/// <remarks>One owner writes. A copy shares all segments, and any thread may read it.</remarks>
-internal sealed class ItemHeap
+/// <remarks>One owner writes. Any thread may read a copy.</remarks>
+/// <param name="space">Null to allocate ordinary arrays.</param>
+internal sealed class ItemHeap(PageSpace? space)
 {
-    /// <summary>Below the threshold of the large object heap, where allocations trigger full collections.</summary>
-    private const int SegmentBytes = 64 * 1024;
+    private const int SegmentBytes = PagePool.MaxPageBytes;
 
-    /// <summary>A larger value is a separate object, so that a new deadline does not copy it.</summary>
+    /// <summary>A larger value is a tree, so that a new deadline does not copy it.</summary>
     public const int MaxInlineBytes = 2048;
     public const int HeaderBytes = 24;
-    private const int PageBits = 6;
-    private const int PageMask = (1 << PageBits) - 1;
-    private const int DescriptorBytes = 40;
+    private const int BlockBits = 6;
+    private const int BlockMask = (1 << BlockBits) - 1;
+    private const int DescriptorBytes = 56;
 
-    private (Segment[] Segments, object? Owner)[] _pages = [];
+    /// <summary>More garbage is allowed during a snapshot: evacuating a pinned segment frees nothing, and stores its items twice.</summary>
+    private const double RatioWhilePinned = 0.25;
 
-    /// <summary>Marks the pages that no copy shares; null while the page array itself is shared.</summary>
+    private (Segment[] Segments, object? Owner)[] _blocks = [];
+
+    /// <summary>Marks the blocks of descriptors that no copy shares; null while the array of blocks itself is shared.</summary>
     private object? _owner;
     private object _identity = new();
+    private PageSpace? _space = space;
+    private PinHandle? _pin;
     private int _highest;
     private int _firstFree;
     private int _tail;
@@ -39,7 +47,7 @@ internal sealed class ItemHeap
 
     private struct Segment
     {
-        public byte[]? Data;
+        public Page Data;
 
         /// <summary>The value of the segment's only item, if that is not inline.</summary>
         public object? Large;
@@ -71,24 +79,25 @@ internal sealed class ItemHeap
 
     private long Slack => Math.Min(Tolerance.Slack, (4 * _live) + (2 * SegmentBytes));
 
-    public ItemHeap Copy()
+    /// <param name="pin">If it is set, the items that are read from the copy do not point into pages.</param>
+    public ItemHeap Copy(PinHandle? pin)
     {
         (_owner, _unsharedFrom) = (null, _tail == 0 ? 0 : Get(_tail).Used);
         var copy = (ItemHeap)MemberwiseClone();
-        (copy._tail, copy._identity) = (0, new object());
+        (copy._tail, copy._identity, copy._space, copy._pin) = (0, new object(), null, pin);
         return copy;
     }
 
     public ReadOnlySpan<byte> KeyAt(ItemAddress at)
     {
-        var record = Get(at.Segment).Data.AsSpan(at.Offset);
+        var record = Get(at.Segment).Data.Span[at.Offset..];
         return record.Slice(HeaderBytes, MemoryMarshal.AsRef<Header>(record).KeyLength);
     }
 
     /// <summary>Reads from the first three cache lines of a record.</summary>
     public uint Touch(ItemAddress at)
     {
-        var record = Get(at.Segment).Data.AsSpan(at.Offset);
+        var record = Get(at.Segment).Data.Span[at.Offset..];
         return (uint)(record[0] + record[Math.Min(64, record.Length - 1)] + record[Math.Min(128, record.Length - 1)]);
     }
 
@@ -96,24 +105,49 @@ internal sealed class ItemHeap
 
     /// <inheritdoc cref="Item.Size"/>
     public long SizeAt(ItemAddress at) =>
-        Get(at.Segment).Large is null ? HeaderAt(at).Length + Item.IndexBytes : Read(at).Size;
+        Get(at.Segment).Large is null ? HeaderAt(at).Length + Item.IndexBytes : Borrow(at).Size;
 
     public Item Read(ItemAddress at)
     {
+        if (_pin is null)
+            return Borrow(at);
+        _pin.ThrowIfDisposed();
+        var item = Borrow(at);
+        var (keyLength, isInline) = (item.Key.Length, !item.Value.IsLarge);
+        var copy = Get(at.Segment).Data.Span[at.Offset..][HeaderBytes..HeaderAt(at).Length].ToArray();
+        _pin.ThrowIfDisposed();
+        return item with
+        {
+            Key = new(copy.AsMemory(0, keyLength)),
+            Value = isInline
+                ? item.Value with
+                {
+                    Bytes = new(copy.AsMemory(keyLength)),
+                }
+                : item.Value with
+                {
+                    Tree = item.Value.Tree is { Pages: not null } tree ? tree.Under(_pin) : item.Value.Tree,
+                },
+        };
+    }
+
+    /// <summary>The item in place. It is valid until the next write, or in a copy until the pin ends.</summary>
+    public Item Borrow(ItemAddress at)
+    {
         ref var segment = ref Get(at.Segment);
-        ref var header = ref MemoryMarshal.AsRef<Header>(segment.Data.AsSpan(at.Offset));
-        var (start, type) = (at.Offset + HeaderBytes, DataType.Of(header.Type));
+        ref var header = ref MemoryMarshal.AsRef<Header>(segment.Data.Span[at.Offset..]);
+        var (start, type) = (segment.Data.Offset + at.Offset + HeaderBytes, DataType.Of(header.Type));
         var value = segment.Large switch
         {
             null => new Value(
                 type,
-                new Bytes(new ReadOnlyMemory<byte>(segment.Data, start + header.KeyLength, header.ValueLength))
+                new Bytes(new ReadOnlyMemory<byte>(segment.Data.Array, start + header.KeyLength, header.ValueLength))
             ),
-            Collection collection => new Value(type, default, collection),
+            RecordTree tree => new Value(type, default, tree),
             var bytes => new Value(type, new Bytes((byte[])bytes)),
         };
         return new Item(
-            new Bytes(new ReadOnlyMemory<byte>(segment.Data, start, header.KeyLength)),
+            new Bytes(new ReadOnlyMemory<byte>(segment.Data.Array, start, header.KeyLength)),
             value,
             header.Version,
             header.Deadline
@@ -122,8 +156,7 @@ internal sealed class ItemHeap
 
     public ItemAddress Add(in Item item)
     {
-        var large = item.Value.Collection
-            ?? (object?)(item.Value.Bytes.Length > MaxInlineBytes ? Whole(item.Value.Bytes) : null);
+        var large = item.Value.IsLarge ? Adopt(item.Value) : null;
         var inline = large is null ? item.Value.Bytes.Span : [];
         var header = new Header(
             item.Version,
@@ -135,7 +168,7 @@ internal sealed class ItemHeap
         var id = large is null ? TailFor(header.Length) : Open(header.Length, large);
         ref var segment = ref Own(id);
         var at = new ItemAddress(id, segment.Used);
-        var record = segment.Data.AsSpan(at.Offset);
+        var record = segment.Data.Span[at.Offset..];
         MemoryMarshal.Write(record, header);
         item.Key.Span.CopyTo(record[HeaderBytes..]);
         inline.CopyTo(record[(HeaderBytes + header.KeyLength)..]);
@@ -156,6 +189,23 @@ internal sealed class ItemHeap
         return true;
     }
 
+    /// <summary>Stores the next version of an item's tree in its existing record.</summary>
+    /// <returns>False if it is another tree, or if a snapshot may share the record, which is then unchanged.</returns>
+    public bool TryUpdate(ItemAddress at, in Item item)
+    {
+        ref var current = ref Get(at.Segment);
+        if (
+            item.Value.Tree?.Pages is not { } pages
+            || (current.Large as RecordTree)?.Pages != pages
+            || current.Data.Generation <= pages.Space.Pinned
+        )
+            return false;
+        Own(at.Segment).Large = item.Value.Tree;
+        ref var header = ref HeaderAt(at);
+        (header.Deadline, header.Version, header.Type) = (item.Deadline, item.Version, item.Value.Type.Tag);
+        return true;
+    }
+
     public void Free(ItemAddress at)
     {
         ref var header = ref HeaderAt(at);
@@ -173,7 +223,8 @@ internal sealed class ItemHeap
     /// <returns>The addresses of its records that may be live.</returns>
     public List<ItemAddress>? NextToCompact()
     {
-        if (_garbage <= (_live * Tolerance.Ratio) + Math.Max(Slack, 2 * NextSegmentBytes))
+        var ratio = Tolerance.Ratio + (_space is { Pinned: > 0 } ? RatioWhilePinned : 0);
+        if (_garbage <= (_live * ratio) + Math.Max(Slack, 2 * NextSegmentBytes))
             return null;
         var (victim, least) = (0, 1 / (1 + Tolerance.Ratio));
         for (var tries = Math.Min(_highest, 128); tries > 0; tries--)
@@ -200,6 +251,24 @@ internal sealed class ItemHeap
         return records;
     }
 
+    /// <summary>Retires all pages. The heap must not be used afterwards.</summary>
+    public void Release()
+    {
+        for (var id = 1; id <= _highest && _space is not null; id++)
+            Retire(Get(id));
+    }
+
+    /// <returns>A large value, in the form in which this heap can keep it.</returns>
+    private object Adopt(in Value value)
+    {
+        if (_space is null || value is { Tree: null, Type.IsText: false })
+            return value.Tree ?? (object)Whole(value.Bytes);
+        var tree = value.Tree ?? Splicer.Chunk(value.Bytes.Span, _space);
+        tree = tree.Pages?.Space == _space ? tree : tree.CopyTo(_space);
+        tree.Pages!.AddKey();
+        return tree;
+    }
+
     /// <summary>A slice would keep the rest of its array alive.</summary>
     private static byte[] Whole(Bytes bytes) =>
         MemoryMarshal.TryGetArray(bytes.Memory, out var slice)
@@ -210,19 +279,24 @@ internal sealed class ItemHeap
 
     private int TailFor(int length)
     {
-        if (_tail == 0 || Get(_tail).Used + length > Get(_tail).Data?.Length)
-            (_tail, _unsharedFrom) = (Open(Math.Max(1, NextSegmentBytes / length) * length, null), 0);
+        if (_tail != 0 && Get(_tail).Used + length <= Get(_tail).Data.Length)
+            return _tail;
+        var bytes = 1 << BitOperations.Log2((uint)NextSegmentBytes);
+        var fitting =
+            bytes > PagePool.MaxVariableBytes && bytes >= length ? bytes : Math.Max(1, bytes / length) * length;
+        (_tail, _unsharedFrom) = (Open(fitting, null), 0);
         return _tail;
     }
 
     private int Open(int bytes, object? large)
     {
+        var data = Page.Allocate(_space, bytes);
         var id = _firstFree != 0 ? _firstFree : ++_highest;
         ref var segment = ref Own(id);
         _firstFree = segment.NextFree;
         segment = new Segment
         {
-            Data = GC.AllocateUninitializedArray<byte>(bytes),
+            Data = data,
             Large = large,
             Creator = _identity,
         };
@@ -231,25 +305,35 @@ internal sealed class ItemHeap
 
     private void Release(int id)
     {
-        _garbage -= Get(id).Used;
+        var segment = Get(id);
+        _garbage -= segment.Used;
         Own(id) = new Segment { NextFree = _firstFree };
         _firstFree = id;
+        Retire(segment);
+    }
+
+    private void Retire(in Segment segment)
+    {
+        if (_space is null)
+            return;
+        _space.Retire(segment.Data);
+        (segment.Large as RecordTree)?.Pages?.RemoveKey();
     }
 
     private ref Header HeaderAt(ItemAddress at) =>
-        ref MemoryMarshal.AsRef<Header>(Get(at.Segment).Data.AsSpan(at.Offset));
+        ref MemoryMarshal.AsRef<Header>(Get(at.Segment).Data.Span[at.Offset..]);
 
-    private ref Segment Get(int id) => ref _pages[id >> PageBits].Segments[id & PageMask];
+    private ref Segment Get(int id) => ref _blocks[id >> BlockBits].Segments[id & BlockMask];
 
     private ref Segment Own(int id)
     {
         if (_owner is null)
-            (_owner, _pages) = (new object(), [.. _pages]);
-        if (id >> PageBits == _pages.Length)
-            Array.Resize(ref _pages, (_pages.Length * 2) + 1);
-        ref var page = ref _pages[id >> PageBits];
-        if (page.Owner != _owner)
-            page = (page.Owner is null ? new Segment[PageMask + 1] : [.. page.Segments], _owner);
-        return ref page.Segments[id & PageMask];
+            (_owner, _blocks) = (new object(), [.. _blocks]);
+        if (id >> BlockBits == _blocks.Length)
+            Array.Resize(ref _blocks, (_blocks.Length * 2) + 1);
+        ref var block = ref _blocks[id >> BlockBits];
+        if (block.Owner != _owner)
+            block = (block.Owner is null ? new Segment[BlockMask + 1] : [.. block.Segments], _owner);
+        return ref block.Segments[id & BlockMask];
     }
 }

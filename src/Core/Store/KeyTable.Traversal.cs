@@ -11,26 +11,28 @@ internal sealed partial class KeyTable
     /// <summary>No key has an earlier deadline.</summary>
     public long EarliestDeadline => Expiring == 0 ? long.MaxValue : _root.Earliest;
 
-    public IEnumerable<Item> Items
+    public IEnumerable<Item> Items => Addresses.Select(ItemAt);
+
+    /// <summary>The addresses of all items. They stay valid in a copy that is not modified.</summary>
+    public IEnumerable<ItemAddress> Addresses
     {
         get
         {
             foreach (var leaf in LeavesFrom(0))
             {
-                foreach (var slot in leaf.Slots)
+                for (var i = 0; i < leaf.Slots.Length; i++)
                 {
-                    if (!slot.IsEmpty)
-                        yield return _heap.Read(slot.At);
+                    if (leaf.Slots[i] is { IsEmpty: false } slot)
+                        yield return slot.At;
                 }
             }
         }
     }
 
-    /// <summary>The addresses of all items. They stay valid in a copy that is not modified.</summary>
-    public IEnumerable<ItemAddress> Addresses =>
-        LeavesFrom(0).SelectMany(leaf => leaf.Slots).Where(slot => !slot.IsEmpty).Select(slot => slot.At);
-
     public Item ItemAt(ItemAddress at) => _heap.Read(at);
+
+    /// <inheritdoc cref="ItemHeap.Borrow"/>
+    public Item Borrow(ItemAddress at) => _heap.Borrow(at);
 
     public ReadOnlySpan<byte> KeyAt(ItemAddress at) => _heap.KeyAt(at);
 
@@ -70,16 +72,16 @@ internal sealed partial class KeyTable
         foreach (var leaf in LeavesFrom(cursor))
         {
             order.Clear();
-            for (var i = 0u; i < leaf.Slots.Length; i++)
+            for (var i = 0; i < leaf.Slots.Length; i++)
             {
                 if (!leaf.Slots[i].IsEmpty && leaf.Slots[i].Hash >= cursor)
-                    order.Add(((ulong)leaf.Slots[i].Hash << 32) | i);
+                    order.Add(((ulong)leaf.Slots[i].Hash << 32) | (uint)i);
             }
 
             order.Sort();
             foreach (var entry in order)
             {
-                var slot = leaf.Slots[(uint)entry];
+                var slot = leaf.Slots[(int)entry];
                 if (page.Count >= count && slot.Hash != cursor)
                     return slot.Hash;
                 cursor = slot.Hash;
@@ -94,7 +96,7 @@ internal sealed partial class KeyTable
     /// <param name="budget">Reduced by each leaf and each key.</param>
     public void FindExpired(long now, List<Bytes> keys, ref int budget) => FindExpired(_root, now, keys, ref budget);
 
-    private long FindExpired(Node node, long now, List<Bytes> keys, ref int budget)
+    private long FindExpired(IndexNode node, long now, List<Bytes> keys, ref int budget)
     {
         if (node.Earliest >= now || budget-- <= 0)
             return node.Earliest;
@@ -117,7 +119,7 @@ internal sealed partial class KeyTable
         return node.Earliest = earliest;
     }
 
-    private IEnumerable<Node> LeavesFrom(uint hash)
+    private IEnumerable<IndexNode> LeavesFrom(uint hash)
     {
         for (ulong at = hash; at <= uint.MaxValue; )
         {

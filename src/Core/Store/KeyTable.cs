@@ -1,4 +1,4 @@
-using System.Diagnostics.CodeAnalysis;
+using Failover.Core.Store.Pages;
 
 namespace Failover.Core.Store;
 
@@ -18,71 +18,17 @@ internal sealed partial class KeyTable
     /// <summary>A slot holds its deadline in units of about 0.1 s, rounded down.</summary>
     private const int CoarseShift = 20;
 
-    private ItemHeap _heap = new();
+    private PageSpace? _space;
+    private ItemHeap _heap;
     private object _owner = new();
-    private Node _root;
+    private IndexNode _root;
     private long _indexBytes;
 
-    public KeyTable() => Reset();
-
-    private readonly record struct Slot(uint Hash, uint CoarseDeadline, ItemAddress At)
+    /// <param name="space">Null to allocate ordinary arrays.</param>
+    public KeyTable(PageSpace? space = null)
     {
-        public bool IsEmpty => At.Segment == 0;
-    }
-
-    private sealed class Node
-    {
-        public required object Owner;
-        public Node[]? Children;
-        public Slot[] Slots = new Slot[4];
-        public int Count;
-        public long Earliest = long.MaxValue;
-
-        public long Bytes => 80 + (Children is null ? 16L * Slots.Length : 8 << Bits);
-
-        public void Add(Slot slot)
-        {
-            if (++Count * 4 > Slots.Length * 3)
-                Resize(Slots.Length * 2);
-            Place(slot);
-        }
-
-        /// <summary>Linear probing needs no tombstone if the rest of the cluster is placed again.</summary>
-        public void RemoveAt(int index)
-        {
-            Slots[index] = default;
-            for (var i = Next(index); Slots[i] is { IsEmpty: false } moved; i = Next(i))
-            {
-                Slots[i] = default;
-                Place(moved);
-            }
-
-            if (--Count * 4 < Slots.Length && Slots.Length > 16)
-                Resize(Slots.Length / 2);
-        }
-
-        public int Home(uint hash) => (int)(hash ^ (hash >> 13)) & (Slots.Length - 1);
-
-        public int Next(int index) => (index + 1) & (Slots.Length - 1);
-
-        private void Resize(int length)
-        {
-            var old = Slots;
-            Slots = new Slot[length];
-            foreach (var slot in old)
-            {
-                if (!slot.IsEmpty)
-                    Place(slot);
-            }
-        }
-
-        private void Place(Slot slot)
-        {
-            var i = Home(slot.Hash);
-            while (!Slots[i].IsEmpty)
-                i = Next(i);
-            Slots[i] = slot;
-        }
+        (_space, _heap, _root) = (space, new ItemHeap(space), IndexNode.Leaf(_owner, space));
+        _indexBytes = _root.Bytes;
     }
 
     public int Count { get; private set; }
@@ -101,10 +47,12 @@ internal sealed partial class KeyTable
 
     public void Tolerate(GarbageTolerance tolerance) => _heap.Tolerance = tolerance;
 
-    public KeyTable Copy()
+    /// <summary>A write to the copy allocates ordinary arrays, and frees nothing.</summary>
+    /// <inheritdoc cref="ItemHeap.Copy"/>
+    public KeyTable Copy(PinHandle? pin = null)
     {
         var copy = (KeyTable)MemberwiseClone();
-        (_owner, copy._owner, copy._heap) = (new object(), new object(), _heap.Copy());
+        (_owner, copy._owner, copy._space, copy._heap) = (new object(), new object(), null, _heap.Copy(pin));
         return copy;
     }
 
@@ -121,13 +69,15 @@ internal sealed partial class KeyTable
     /// <summary>Like <see cref="Set"/>, without reading the item back.</summary>
     public ItemAddress Store(in Item item)
     {
-        Compact();
         var key = item.Key.Span;
         var (hash, deadline) = (Bytes.HashOf(key), item.Deadline == 0 ? long.MaxValue : item.Deadline);
         var leaf = OwnLeafOf(hash, deadline, out var shift);
+        var index = IndexOf(leaf, hash, key);
+        if (index >= 0 && item.Value.Tree is not null && TryUpdate(ref leaf.Slots[index], item, deadline))
+            return leaf.Slots[index].At;
         var slot = new Slot(hash, Coarse(deadline), _heap.Add(item));
         Account(item.Size, item.Deadline, 1);
-        if (IndexOf(leaf, hash, key) is >= 0 and var index)
+        if (index >= 0)
         {
             Free(leaf.Slots[index].At);
             leaf.Slots[index] = slot;
@@ -135,12 +85,14 @@ internal sealed partial class KeyTable
         else
         {
             _indexBytes -= leaf.Bytes;
-            leaf.Add(slot);
+            leaf.Add(slot, _space);
             if (leaf.Count * 4 >= MaxSlots * 3 && shift >= 0)
                 Split(leaf, shift);
             _indexBytes += leaf.Bytes;
         }
 
+        // Last, because the item may be borrowed from the segment that this frees. The new record is in no such segment.
+        Compact();
         return slot.At;
     }
 
@@ -164,31 +116,42 @@ internal sealed partial class KeyTable
         return after;
     }
 
-    /// <returns>The removed item, if there was one.</returns>
-    public Item Remove(ReadOnlySpan<byte> key)
+    /// <returns>Whether the key existed.</returns>
+    public bool Remove(ReadOnlySpan<byte> key)
     {
-        Compact();
         var hash = Bytes.HashOf(key);
         var leaf = OwnLeafOf(hash, long.MaxValue, out var shift);
         if (IndexOf(leaf, hash, key) is not (>= 0 and var index))
-            return default;
-        var removed = _heap.Read(leaf.Slots[index].At);
+            return false;
         Free(leaf.Slots[index].At);
         _indexBytes -= leaf.Bytes;
-        leaf.RemoveAt(index);
+        leaf.RemoveAt(index, _space);
         _indexBytes += leaf.Bytes;
         if (Count == 0 && (_root.Children is not null || _heap.TableBytes > MaxIdleTableBytes))
             Reset();
         else if (leaf.Count <= MaxMergedKeys >> Bits && shift < TopShift)
             MergeSiblings(hash, shift);
-        return removed;
+        Compact();
+        return true;
     }
 
-    [MemberNotNull(nameof(_root))]
+    /// <summary>Retires all pages. The table must not be used afterwards.</summary>
+    public void Release() => Release(_root, _heap, _space);
+
+    private static void Release(IndexNode root, ItemHeap heap, PageSpace? space)
+    {
+        if (space is null)
+            return;
+        root.Release(space);
+        heap.Release();
+    }
+
     private void Reset()
     {
-        (_root, _heap) = (new Node { Owner = _owner }, new ItemHeap { Tolerance = _heap.Tolerance });
+        var (root, heap) = (_root, _heap);
+        (_root, _heap) = (IndexNode.Leaf(_owner, _space), new ItemHeap(_space) { Tolerance = heap.Tolerance });
         _indexBytes = _root.Bytes;
+        Release(root, heap, _space);
     }
 
     /// <summary>Turns the parent of an owned leaf back into a leaf, if few keys are left below it.</summary>
@@ -204,10 +167,19 @@ internal sealed partial class KeyTable
             return;
 
         _indexBytes -= parent.Bytes + children.Sum(child => child.Bytes);
-        (parent.Children, parent.Slots) = (null, new Slot[4]);
-        foreach (var slot in children.SelectMany(child => child.Slots).Where(slot => !slot.IsEmpty))
-            parent.Add(slot);
+        parent.Absorb(children, _space);
         _indexBytes += parent.Bytes;
+    }
+
+    private bool TryUpdate(ref Slot slot, in Item item, long bound)
+    {
+        var (size, deadline) = (_heap.SizeAt(slot.At), _heap.DeadlineAt(slot.At));
+        if (!_heap.TryUpdate(slot.At, item))
+            return false;
+        Account(size, deadline, -1);
+        Account(item.Size, item.Deadline, 1);
+        slot = slot with { CoarseDeadline = Coarse(bound) };
+        return true;
     }
 
     private void Free(ItemAddress at)
@@ -241,7 +213,7 @@ internal sealed partial class KeyTable
             {
                 if (slot.At != records[i])
                     continue;
-                leaf.Slots[index] = slot with { At = _heap.Add(_heap.Read(slot.At)) };
+                leaf.Slots[index] = slot with { At = _heap.Add(_heap.Borrow(slot.At)) };
                 records[moved++] = slot.At;
                 break;
             }
@@ -252,11 +224,12 @@ internal sealed partial class KeyTable
             _heap.Free(records[i]);
     }
 
-    private int IndexOf(Node leaf, uint hash, ReadOnlySpan<byte> key)
+    private int IndexOf(IndexNode leaf, uint hash, ReadOnlySpan<byte> key)
     {
-        for (var i = leaf.Home(hash); !leaf.Slots[i].IsEmpty; i = leaf.Next(i))
+        var slots = leaf.Slots;
+        for (var i = leaf.Home(hash); !slots[i].IsEmpty; i = leaf.Next(i))
         {
-            if (leaf.Slots[i].Hash == hash && _heap.KeyAt(leaf.Slots[i].At).SequenceEqual(key))
+            if (slots[i].Hash == hash && _heap.KeyAt(slots[i].At).SequenceEqual(key))
                 return i;
         }
 
@@ -264,7 +237,7 @@ internal sealed partial class KeyTable
     }
 
     /// <param name="shift">Selects the bits that would split the leaf; negative if none are left.</param>
-    private Node LeafOf(uint hash, out int shift)
+    private IndexNode LeafOf(uint hash, out int shift)
     {
         var node = _root;
         for (shift = TopShift; node.Children is { } children; shift -= Bits)
@@ -273,20 +246,13 @@ internal sealed partial class KeyTable
     }
 
     /// <summary>Copies the shared nodes on the path, and lowers their bounds to the deadline.</summary>
-    private Node OwnLeafOf(uint hash, long deadline, out int shift)
+    private IndexNode OwnLeafOf(uint hash, long deadline, out int shift)
     {
-        ref Node node = ref _root;
+        ref IndexNode node = ref _root;
         for (shift = TopShift; ; shift -= Bits)
         {
             if (node.Owner != _owner)
-                node = new Node
-                {
-                    Owner = _owner,
-                    Children = node.Children is null ? null : [.. node.Children],
-                    Slots = [.. node.Slots],
-                    Count = node.Count,
-                    Earliest = node.Earliest,
-                };
+                node = node.MoveTo(_owner, _space);
             node.Earliest = Math.Min(node.Earliest, deadline);
             if (node.Children is not { } children)
                 return node;
@@ -294,23 +260,22 @@ internal sealed partial class KeyTable
         }
     }
 
-    private void Split(Node leaf, int shift)
+    private void Split(IndexNode leaf, int shift)
     {
-        var children = new Node[1 << Bits];
+        var children = new IndexNode[1 << Bits];
         for (var i = 0; i < children.Length; i++)
-            children[i] = new Node
-            {
-                Owner = _owner,
-                Earliest = leaf.Earliest,
-                Slots = new Slot[MaxSlots >> (Bits - 1)],
-            };
+        {
+            children[i] = IndexNode.Leaf(_owner, _space, MaxSlots >> (Bits - 1));
+            children[i].Earliest = leaf.Earliest;
+        }
+
         foreach (var slot in leaf.Slots)
         {
             if (!slot.IsEmpty)
-                children[ChildOf(slot.Hash, shift)].Add(slot);
+                children[ChildOf(slot.Hash, shift)].Add(slot, _space);
         }
 
-        (leaf.Children, leaf.Slots, leaf.Count) = (children, [], 0);
+        leaf.Replace(children, _space);
         _indexBytes += children.Sum(child => child.Bytes);
     }
 

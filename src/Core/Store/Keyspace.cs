@@ -7,7 +7,10 @@ namespace Failover.Core.Store;
 /// The map as commands see it: the committed state, overlaid with the changes of the current batch. Each change is
 /// recorded as an <see cref="Effect"/>; the committed map changes only when those are applied.
 /// </summary>
-/// <remarks>Keys and values that are passed in must not change until the next <see cref="Open"/>.</remarks>
+/// <remarks>
+/// Keys and values that are passed in must not change until the next <see cref="Open"/>, and neither must the committed map. An edit
+/// copies the nodes that it touches to ordinary arrays, which die with the batch, so a rollback frees nothing.
+/// </remarks>
 internal sealed class Keyspace
 {
     private readonly Dictionary<Bytes, Item> _overlay = [];
@@ -122,12 +125,16 @@ internal sealed class Keyspace
     }
 
     /// <summary>
-    /// Releases a nested savepoint, keeping only the oldest undo record of each key. Otherwise a script that changes a collection many
+    /// Releases a nested savepoint, keeping only the oldest undo record of each key. Otherwise a unit that changes a large value many
     /// times would keep every version of it.
     /// </summary>
     /// <param name="kept">The keys that already have an undo record in the enclosing savepoint. This method adds to it.</param>
-    public void Release(in Savepoint savepoint, HashSet<Bytes> kept)
+    public void Release(in Savepoint savepoint, ref HashSet<Bytes>? kept)
     {
+        // Most units change too little for their earlier values to matter.
+        if (savepoint.Changes <= 16)
+            return;
+        kept ??= [];
         var count = savepoint.Changes;
         for (var i = count; i < _undo.Count; i++)
         {
@@ -179,25 +186,26 @@ internal sealed class Keyspace
     /// <param name="deadline">0: none.</param>
     public void Set(Bytes key, in Value value, long deadline = 0)
     {
-        Change(new(EffectKind.Set, key, deadline, value.Bytes, value.Type.Tag), default);
+        Change(new(EffectKind.Set, key, deadline, OperandOf(value), value.Type.Tag), default);
         Fill(key, value);
     }
 
     /// <summary>Sets the value and keeps the deadline.</summary>
     public void Replace(Bytes key, in Value value)
     {
-        Change(new(EffectKind.Replace, key, 0, value.Bytes, value.Type.Tag), Reclaim(key));
+        Change(new(EffectKind.Replace, key, 0, OperandOf(value), value.Type.Tag), Reclaim(key));
         Fill(key, value);
     }
 
     /// <returns>The new value.</returns>
     public Value Edit(Bytes key, DataType type, byte operation, params ReadOnlySpan<Bytes> arguments)
     {
-        var value = Change(
-            new(EffectKind.Edit, key, operation, default, type.Tag, arguments.ToArray()),
-            Mutant.EditExpired ? Find(key) : Reclaim(key)
-        ).Value;
-        Allocated += value.Bytes.Length;
+        var before = Mutant.EditExpired ? Find(key) : Reclaim(key);
+        var value = Change(new(EffectKind.Edit, key, operation, default, type.Tag, arguments.ToArray()), before).Value;
+        // Padding lets a small edit create a large string.
+        Allocated += value.Tree is not { IsText: true }
+            ? value.Bytes.Length
+            : value.Size - (before.Value.Tree?.Size ?? 0);
         return value;
     }
 
@@ -275,11 +283,13 @@ internal sealed class Keyspace
             ? item
             : Committed.ItemOf(key);
 
+    private static Bytes OperandOf(in Value value) => value.Type.IsText ? value.Text : value.Bytes;
+
     private void Fill(Bytes key, in Value value)
     {
         if (value.Collection is null)
             return;
-        foreach (var (operation, arguments) in value.Collection.Rebuild())
+        foreach (var (operation, arguments) in value.Type.Rebuild(value))
             Edit(key, value.Type, operation, arguments);
     }
 

@@ -12,10 +12,12 @@ internal static class MapCodec
             effect.WriteTo(chunk);
             if (chunk.Length < chunkBytes || effect.Kind == EffectKind.Version)
                 continue;
+            map.ThrowIfUnpinned();
             yield return chunk.Written;
             chunk.Length = 0;
         }
 
+        map.ThrowIfUnpinned();
         if (chunk.Length > 0)
             yield return chunk.Written;
     }
@@ -43,13 +45,24 @@ internal static class MapCodec
             yield return new(EffectKind.Settings, Operand: map.Settings.Encode());
         foreach (var (digest, source) in map.Scripts)
             yield return new(EffectKind.AddScript, digest, Operand: source);
-        foreach (var (key, value, version, deadline) in map.Items)
+        var text = new PackedBuffer();
+        foreach (
+            var (key, value, version, deadline) in map.Tables.SelectMany(table => table.Addresses.Select(table.Borrow))
+        )
         {
+            var operand = value.Bytes;
+            if (value.Tree is { IsText: true } chunks)
+            {
+                text.Length = 0;
+                chunks.WriteTo(text, 0, chunks.Count);
+                operand = new Bytes(text.Written);
+            }
+
             yield return new(EffectKind.Version, Number: version);
-            yield return new(EffectKind.Set, key, deadline, value.Bytes, value.Type.Tag);
+            yield return new(EffectKind.Set, key, deadline, operand, value.Type.Tag);
             if (value.Collection is null)
                 continue;
-            foreach (var (operation, arguments) in value.Collection.Rebuild())
+            foreach (var (operation, arguments) in value.Type.Rebuild(value))
             {
                 yield return new(EffectKind.Version, Number: version);
                 yield return new(EffectKind.Edit, key, operation, Type: value.Type.Tag, Arguments: arguments);

@@ -45,7 +45,7 @@ internal static class MapCommands
         // Redis clients store numbers as strings.
         var text =
             !value.Exists ? "0"u8
-            : value.Collection is null ? value.ToJson().Span.Trim((byte)'"')
+            : !value.IsLarge ? value.ToJson().Span.Trim((byte)'"')
             : [];
         if (!long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number))
             return CommandResult.NotAdded.Instance;

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Failover.Core.Store.Pages;
 
 namespace Failover.Core.Store;
 
@@ -9,14 +10,23 @@ namespace Failover.Core.Store;
 internal readonly record struct StoredValue(Bytes Json, long Version, TimeSpan Ttl = default);
 
 /// <summary>The state machine of one partition: the result of applying its committed entries.</summary>
-/// <remarks>Only its single owner may apply entries.</remarks>
+/// <remarks>Only its single owner may apply entries. If it is dropped without <see cref="Free"/>, a finalizer frees its pages.</remarks>
 internal sealed class ReplicatedMap
 {
     /// <summary>Reporting the keys of a larger flush would block every request on the replica's thread.</summary>
     internal const int MaxReportedFlush = 100_000;
 
     private readonly StoredMap _entries;
+    private readonly PageOwner? _owner;
     private Keyspace? _keys;
+
+    /// <summary>Not every map reaches a replica: a transfer or a replay can end at any point.</summary>
+    private sealed class PageOwner(StoredMap entries)
+    {
+        ~PageOwner() => Free();
+
+        public void Free() => entries.Clear();
+    }
 
     public ReplicatedMap()
         : this(StoredMap.Empty) { }
@@ -25,6 +35,14 @@ internal sealed class ReplicatedMap
     {
         _entries = entries.Copy();
         _entries.Watches = null;
+    }
+
+    /// <summary>An empty map.</summary>
+    /// <param name="pool">Null to allocate ordinary arrays.</param>
+    public ReplicatedMap(PagePool? pool)
+    {
+        _entries = new StoredMap(pool is null ? null : new PageSpace(pool));
+        _owner = pool is null ? null : new PageOwner(_entries);
     }
 
     public int Count => _entries.Count;
@@ -39,6 +57,34 @@ internal sealed class ReplicatedMap
 
     /// <summary>A point-in-time copy, which later commands do not affect.</summary>
     public StoredMap Snapshot() => _entries.Copy();
+
+    /// <summary>The map that continues from a snapshot. Its items are copied into the pool, unless they were handed over.</summary>
+    public static ReplicatedMap From(StoredMap snapshot, PagePool? pool)
+    {
+        if (pool is null)
+            return new(snapshot);
+        if (
+            snapshot.Successor is { } box
+            && box.Value?.Entries.Pages?.Pool == pool
+            && Interlocked.Exchange(ref box.Value, null) is { } successor
+        )
+            return successor;
+        var map = new ReplicatedMap(pool);
+        foreach (var chunk in MapCodec.Encode(snapshot, chunkBytes: 32 << 10))
+            MapCodec.Load(map.Entries, chunk);
+        return map;
+    }
+
+    /// <summary>A last snapshot, from which the first caller of <see cref="From"/> continues with this very map.</summary>
+    public StoredMap HandOver()
+    {
+        var snapshot = Snapshot();
+        snapshot.Successor = _entries.Pages is null ? null : new(this);
+        return snapshot;
+    }
+
+    /// <summary>Frees the pages that no snapshot needs. The map must not be used afterwards.</summary>
+    public void Free() => _owner?.Free();
 
     /// <summary>Adds one part of another replica's map.</summary>
     public void Load(ImmutableArray<KeyValuePair<Bytes, StoredValue>> entries)
@@ -100,8 +146,13 @@ internal sealed class ReplicatedMap
     private void Flush(DatabaseSet databases, long version)
     {
         var removed = _entries.Flush(databases);
-        if (Changes is not { } changes)
-            return;
+        if (Changes is { } changes)
+            Report(removed, version, changes);
+        _entries.Release(removed);
+    }
+
+    private void Report(List<KeyTable> removed, long version, IChangeSink changes)
+    {
         if (removed.Sum(table => (long)table.Count) > MaxReportedFlush)
         {
             changes.Skipped();
@@ -121,6 +172,12 @@ internal sealed class ReplicatedMap
     [MethodImpl(MethodImplOptions.NoInlining)]
     private void Apply(in Effect effect, long version)
     {
+        if (
+            effect.Kind == EffectKind.Edit
+            && Changes is { } changes
+            && _entries.ItemOf(effect.Key).Value is { Tree: not null } large
+        )
+            changes.Editing(large);
         var item = effect.ApplyTo(_entries, version);
         if (item.Exists)
             _entries.Watches?.Written(effect.Key);

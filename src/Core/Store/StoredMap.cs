@@ -1,13 +1,18 @@
 using System.Collections;
+using System.Runtime.CompilerServices;
+using Failover.Core.Store.Pages;
 
 namespace Failover.Core.Store;
 
 /// <summary>One partition's keys and values. The public members show values as JSON, and hide expired keys.</summary>
 /// <remarks>
-/// A copy takes constant time and never changes, so any thread may read it. Only a <see cref="ReplicatedMap"/> changes its own.
+/// Only a <see cref="ReplicatedMap"/> has a map in pages, whose items are borrowed: see <see cref="Value"/>. A copy takes constant time,
+/// and any thread may read it. It pins those pages until it is released or collected.
 /// </remarks>
-internal sealed class StoredMap : IReadOnlyDictionary<Bytes, StoredValue>
+/// <param name="pages">Null to allocate ordinary arrays.</param>
+internal sealed class StoredMap(PageSpace? pages = null) : IReadOnlyDictionary<Bytes, StoredValue>
 {
+    private PinHandle? _pin;
     private KeyTable?[] _databases = new KeyTable?[1];
     private long _scriptBytes;
 
@@ -37,6 +42,12 @@ internal sealed class StoredMap : IReadOnlyDictionary<Bytes, StoredValue>
 
     internal StoreSettings Settings { get; set; } = StoreSettings.Default;
 
+    /// <summary>Null in a copy.</summary>
+    internal PageSpace? Pages { get; private set; } = pages;
+
+    /// <summary>See <see cref="ReplicatedMap.HandOver"/>.</summary>
+    internal StrongBox<ReplicatedMap?>? Successor { get; set; }
+
     /// <summary>Null until a missing key is watched. It is not replicated, and copies share it.</summary>
     internal MissingKeyWatches? Watches { get; set; }
 
@@ -47,13 +58,15 @@ internal sealed class StoredMap : IReadOnlyDictionary<Bytes, StoredValue>
     internal long Garbage => Sum(table => table.Garbage);
 
     /// <summary>Includes expired keys.</summary>
-    internal IEnumerable<Item> Items => _databases.SelectMany(table => table?.Items ?? []);
+    internal IEnumerable<Item> Items => Tables.SelectMany(table => table.Items);
+
+    internal IEnumerable<KeyTable> Tables => Enumerable.Range(0, _databases.Length).Select(Database).OfType<KeyTable>();
 
     /// <summary>The items that clients can read.</summary>
     internal IEnumerable<Item> LiveItems =>
-        _databases
-            .Take(ReservedKeys.StagingTable)
-            .SelectMany(table => table?.Items ?? [])
+        Enumerable
+            .Range(0, ReservedKeys.StagingTable)
+            .SelectMany(number => Database(number)?.Items ?? [])
             .Where(item => !item.IsExpiredAt(Time));
 
     /// <inheritdoc cref="KeyTable.EarliestDeadline"/>
@@ -103,11 +116,35 @@ internal sealed class StoredMap : IReadOnlyDictionary<Bytes, StoredValue>
     private static long RoundUp(long ticks) =>
         Math.Max(ticks, (((ticks - 1) / TimeSpan.TicksPerMillisecond) + 1) * TimeSpan.TicksPerMillisecond);
 
-    internal StoredMap Copy()
+    /// <param name="lends">Items are borrowed from the copy, which is faster. The caller must keep it until it has finished with them.</param>
+    internal StoredMap Copy(bool lends = false)
     {
         var copy = (StoredMap)MemberwiseClone();
-        copy._databases = Array.ConvertAll(_databases, table => table?.Copy());
+        (copy.Pages, copy.Successor) = (null, null);
+        copy._pin = Pages is null ? _pin?.Share() : new PinHandle(Pages.AddPin());
+        copy._databases = Array.ConvertAll(_databases, table => table?.Copy(lends ? null : copy._pin));
         return copy;
+    }
+
+    /// <summary>Ends the pin of a copy, so that pages are freed without waiting for the garbage collector. Later reads throw.</summary>
+    internal void Unpin() => _pin?.Dispose();
+
+    /// <summary>Call it after reading borrowed items from a copy.</summary>
+    internal void ThrowIfUnpinned() => _pin?.ThrowIfDisposed();
+
+    /// <summary>Retires the pages of tables that this map no longer has.</summary>
+    internal void Release(List<KeyTable> removed)
+    {
+        if (removed.Count > 0)
+            Pages?.Pool.Defer(() => removed.ForEach(table => table.Release()));
+    }
+
+    /// <summary>Empties the map, and retires its pages.</summary>
+    internal void Clear()
+    {
+        List<KeyTable> removed = [.. Tables];
+        _databases = new KeyTable?[1];
+        Release(removed);
     }
 
     /// <summary>A copy for reading, whose clock has advanced.</summary>
@@ -127,7 +164,7 @@ internal sealed class StoredMap : IReadOnlyDictionary<Bytes, StoredValue>
         return view;
     }
 
-    /// <returns>The removed tables.</returns>
+    /// <returns>The removed tables, for <see cref="Release"/>.</returns>
     internal List<KeyTable> Flush(DatabaseSet databases)
     {
         var removed = new List<KeyTable>();
@@ -143,7 +180,11 @@ internal sealed class StoredMap : IReadOnlyDictionary<Bytes, StoredValue>
     }
 
     /// <param name="number">See <see cref="ReservedKeys.TableOf"/>.</param>
-    internal KeyTable? Database(int number) => (uint)number < _databases.Length ? _databases[number] : null;
+    internal KeyTable? Database(int number)
+    {
+        ThrowIfUnpinned();
+        return (uint)number < _databases.Length ? _databases[number] : null;
+    }
 
     internal StoredValue? Find(Bytes key, long time) =>
         ItemOf(key) is { Exists: true } item && !item.IsExpiredAt(time) ? item.ViewAt(time) : null;
@@ -166,7 +207,7 @@ internal sealed class StoredMap : IReadOnlyDictionary<Bytes, StoredValue>
         var database = ReservedKeys.TableOf(key.Span);
         if (database >= _databases.Length)
             Array.Resize(ref _databases, database + 1);
-        return _databases[database] ??= new KeyTable();
+        return _databases[database] ??= new KeyTable(Pages);
     }
 
     /// <inheritdoc cref="KeyTable.SetDeadline"/>
@@ -176,8 +217,7 @@ internal sealed class StoredMap : IReadOnlyDictionary<Bytes, StoredValue>
             : default;
 
     /// <inheritdoc cref="KeyTable.Remove"/>
-    internal Item Remove(Bytes key) =>
-        Database(ReservedKeys.TableOf(key.Span)) is { } table ? table.Remove(key.Span) : default;
+    internal bool Remove(Bytes key) => Database(ReservedKeys.TableOf(key.Span))?.Remove(key.Span) == true;
 
     /// <summary>The databases share the slack.</summary>
     internal void Tolerate(GarbageTolerance tolerance)

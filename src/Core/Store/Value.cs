@@ -1,16 +1,52 @@
+using Failover.Core.Store.Trees;
+
 namespace Failover.Core.Store;
 
-/// <summary>An immutable typed value; the default means absent. Any thread may keep and read it.</summary>
+/// <summary>A typed value; the default means absent.</summary>
+/// <remarks>
+/// One that was read from a replica's live map is borrowed: it points into pages, and is valid until that map's next write. Any thread
+/// may keep and read any other value.
+/// </remarks>
 /// <param name="Bytes">The content, in the type's own encoding.</param>
-/// <param name="Collection">Replaces <paramref name="Bytes"/> when the value is too large to copy on each change.</param>
-internal readonly record struct Value(DataType Type, Bytes Bytes, Collection? Collection = null)
+/// <param name="Tree">Replaces <paramref name="Bytes"/> when the value is too large to copy on each change.</param>
+internal readonly record struct Value(DataType Type, Bytes Bytes, RecordTree? Tree = null)
 {
     public bool Exists => Type is not null;
 
-    public long Size => Collection?.Size ?? Bytes.Length;
+    /// <summary>Approximate memory use. For a string or a JSON document, its length.</summary>
+    public long Size => Tree?.Size ?? Bytes.Length;
 
     /// <summary>Whether it has its own memory, rather than a slice of one of the store's segments.</summary>
-    public bool IsLarge => Collection is not null || Bytes.Length > ItemHeap.MaxInlineBytes;
+    public bool IsLarge => Tree is not null || Bytes.Length > ItemHeap.MaxInlineBytes;
+
+    /// <summary>The tree of a large hash, list, set, sorted set or stream.</summary>
+    public RecordTree? Collection => Tree is { IsText: false } ? Tree : null;
+
+    /// <summary>A string or a JSON document in one piece. A large one is copied.</summary>
+    public Bytes Text => Tree is null ? Bytes : Slice(0, Tree.Count);
+
+    /// <summary>A part of <see cref="Text"/>.</summary>
+    public Bytes Slice(int start, int length)
+    {
+        if (Tree is null)
+            return new(Bytes.Memory.Slice(start, length));
+        var copy = GC.AllocateUninitializedArray<byte>(length);
+        Tree.CopyTo(copy, start);
+        return new(copy);
+    }
+
+    /// <summary>A range of <see cref="Text"/>, in consecutive pieces.</summary>
+    public IEnumerable<Bytes> Chunks(int start, int end)
+    {
+        while (start < end)
+        {
+            var first = 0;
+            var rest = (Tree?.LeafAt(start, out first).Memory ?? Bytes.Memory)[(start - first)..];
+            var chunk = rest[..Math.Min(rest.Length, end - start)];
+            yield return Tree?.Lend(chunk) ?? new(chunk);
+            start += chunk.Length;
+        }
+    }
 
     /// <summary>The value as HTTP shows it.</summary>
     public Bytes ToJson() => Type.ToJson(this);
@@ -27,7 +63,7 @@ internal readonly record struct Item(Bytes Key, Value Value, long Version, long 
     private const int Overhead = ItemHeap.HeaderBytes + IndexBytes;
 
     /// <summary>The objects around a value that is not stored inline.</summary>
-    private const int LargeOverhead = 96;
+    private const int LargeOverhead = 192;
 
     public const int IndexBytes = 32;
 
@@ -38,10 +74,22 @@ internal readonly record struct Item(Bytes Key, Value Value, long Version, long 
 
     public bool IsExpiredAt(long time) => Deadline != 0 && Deadline < time;
 
-    /// <summary>The JSON view, with the TTL that remains at <paramref name="time"/>.</summary>
+    /// <summary>Turns a borrowed item into one that any thread may keep. Call it on the thread of the map's owner.</summary>
+    public Item Retain()
+    {
+        var key = new Bytes(Key.Span.ToArray());
+        if (!Value.IsLarge)
+            return this with { Key = key, Value = Value with { Bytes = new(Value.Bytes.Span.ToArray()) } };
+        var pinned = new PinnedValue(Value);
+        var retained = this with { Key = key, Value = pinned.Share() };
+        pinned.Release();
+        return retained;
+    }
+
+    /// <summary>The JSON view, with the TTL that remains at <paramref name="time"/>. It is never borrowed.</summary>
     public StoredValue ViewAt(long time) =>
         new(
-            Value.ToJson(),
+            Value.Type == DataType.Json && !Value.IsLarge ? new(Value.Bytes.Span.ToArray()) : Value.ToJson(),
             Version,
             new TimeSpan(
                 Deadline == 0 ? 0
@@ -49,17 +97,4 @@ internal readonly record struct Item(Bytes Key, Value Value, long Version, long 
                 : TimeSpan.TicksPerMillisecond
             )
         );
-}
-
-/// <summary>A persistent data structure: an edit returns a new one that shares most of its memory.</summary>
-internal abstract class Collection
-{
-    /// <summary>Approximate memory use.</summary>
-    public abstract long Size { get; }
-
-    /// <summary>The number of records, which bounds the work of reading it whole.</summary>
-    public abstract int Records { get; }
-
-    /// <summary>Small edits that build it from the type's empty value, so that it can be copied in slices.</summary>
-    public abstract IEnumerable<(byte Operation, Bytes[] Arguments)> Rebuild();
 }

@@ -60,6 +60,9 @@ internal sealed partial class History(long maxBytes, LargeValues large)
         }
     }
 
+    /// <inheritdoc cref="LargeValues.MakeRoomFor"/>
+    public void MakeRoomFor(in Value value) => _large.MakeRoomFor(value);
+
     public void EndEntry(Position entry) => _current.EndEntry(entry);
 
     public void Publish(PartitionFeed partition)

@@ -4,7 +4,7 @@ using System.Runtime.InteropServices;
 namespace Failover.Node.Feed;
 
 /// <summary>A reusable buffer of change records: header, key, value. One thread appends; any thread reads published records.</summary>
-/// <remarks>Small values are copied, because a reference would keep a whole segment of the store alive.</remarks>
+/// <remarks>Small values are copied, because the store reuses their pages.</remarks>
 internal sealed class HistoryBlock(int capacity, LargeValues large)
 {
     public const int Capacity = 128 << 10;

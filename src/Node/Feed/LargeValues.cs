@@ -18,6 +18,12 @@ internal sealed class LargeValues(long maxBytes)
     /// <returns>The number for <see cref="Find"/>.</returns>
     public long Add(in Value value) => RingOf(value.Type).Add(value);
 
+    /// <summary>
+    /// Evicts now what the value's next version will evict. A collection above the budget then has no earlier version, and is edited
+    /// in place.
+    /// </summary>
+    public void MakeRoomFor(in Value value) => RingOf(value.Type).MakeRoom(value.Size);
+
     /// <returns>No value if it was evicted.</returns>
     public Value Find(DataType type, long number) => RingOf(type).Find(number);
 
@@ -27,7 +33,8 @@ internal sealed class LargeValues(long maxBytes)
     {
         private const int MaxCount = 4096;
 
-        private readonly Value[] _ring = new Value[MaxCount];
+        private readonly Lock _lock = new();
+        private readonly PinnedValue[] _ring = new PinnedValue[MaxCount];
         private long _oldest;
         private long _next;
         private long _bytes;
@@ -36,23 +43,35 @@ internal sealed class LargeValues(long maxBytes)
 
         public long Add(in Value value)
         {
-            _bytes += value.Size;
-            while (_next - _oldest == MaxCount || (_bytes > maxBytes && _oldest < _next))
+            MakeRoom(value.Size);
+            lock (_lock)
             {
-                ref var evicted = ref _ring[(Interlocked.Increment(ref _oldest) - 1) % MaxCount];
-                _bytes -= evicted.Size;
-                evicted = default;
+                _bytes += value.Size;
+                _ring[_next % MaxCount] = new PinnedValue(value);
+                return _next++;
             }
-            _ring[_next % MaxCount] = value;
-            return _next++;
+        }
+
+        public void MakeRoom(long bytes)
+        {
+            while (_next - _oldest == MaxCount || (_bytes + bytes > maxBytes && _oldest < _next))
+            {
+                PinnedValue evicted;
+                lock (_lock)
+                {
+                    ref var oldest = ref _ring[_oldest++ % MaxCount];
+                    (evicted, oldest) = (oldest, default);
+                    _bytes -= evicted.Size;
+                }
+
+                evicted.Release();
+            }
         }
 
         public Value Find(long number)
         {
-            // The copy may be torn, but only if the check after it fails.
-            var value = _ring[number % MaxCount];
-            Interlocked.MemoryBarrier();
-            return number >= Volatile.Read(ref _oldest) ? value : default;
+            lock (_lock)
+                return number >= _oldest ? _ring[number % MaxCount].Share() : default;
         }
     }
 }

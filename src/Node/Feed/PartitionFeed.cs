@@ -8,7 +8,7 @@ internal sealed record PartitionListing(Position At, IEnumerable<Item> Items)
         new(
             at,
             key is null ? map.At(time).LiveItems
-                : map.ItemOf(key.Value) is { Exists: true } item && !item.IsExpiredAt(time) ? [item]
+                : map.ItemOf(key.Value) is { Exists: true } item && !item.IsExpiredAt(time) ? [item.Retain()]
                 : []
         );
 }
@@ -36,6 +36,8 @@ internal sealed class PartitionFeed(History history, int index, Func<Bytes?, Tas
         history.Append(index, kind, item);
         IsInEntry = true;
     }
+
+    public void Editing(in Value value) => history.MakeRoomFor(value);
 
     public void Skipped() => _hasSkipped = true;
 

@@ -16,6 +16,8 @@ internal sealed partial class HeapCompaction(double factor)
     /// <summary>Without it, a small heap would be compacted for little gain.</summary>
     public const long SlackBytes = 16 << 20;
 
+    private const int PinnedHeap = 4;
+
     private ILogger? _log;
     private long _peakLive;
 
@@ -35,21 +37,24 @@ internal sealed partial class HeapCompaction(double factor)
     }
 
     /// <summary>Takes the old generation's size and free space after a full collection.</summary>
+    /// <param name="pinnedBytes">The size of the pages. A node with much data takes longer to compact, and tolerates more free space.</param>
     /// <returns>Whether to compact now. If so, a new peak begins.</returns>
-    public bool IsDue(long sizeBytes, long freeBytes)
+    public bool IsDue(long sizeBytes, long freeBytes, long pinnedBytes = 0)
     {
         _peakLive = Math.Max(_peakLive, sizeBytes - freeBytes);
-        if (sizeBytes <= SlackBytes + (factor * _peakLive))
+        if (sizeBytes <= SlackBytes + (pinnedBytes / 2) + (factor * _peakLive))
             return false;
         _peakLive = 0;
         return true;
     }
 
     /// <summary>Large objects are left out, because the runtime does not move them.</summary>
-    private static GCGenerationInfo OldGeneration()
+    private static GCGenerationInfo OldGeneration() => AfterFullCollection(GC.MaxGeneration);
+
+    private static GCGenerationInfo AfterFullCollection(int generation)
     {
         var (background, blocking) = (GC.GetGCMemoryInfo(GCKind.Background), GC.GetGCMemoryInfo(GCKind.FullBlocking));
-        return (background.Index > blocking.Index ? background : blocking).GenerationInfo[GC.MaxGeneration];
+        return (background.Index > blocking.Index ? background : blocking).GenerationInfo[generation];
     }
 
     private void Check()
@@ -58,7 +63,13 @@ internal sealed partial class HeapCompaction(double factor)
         if (GCSettings.LatencyMode != GCLatencyMode.SustainedLowLatency)
             return;
         var before = OldGeneration();
-        if (!IsDue(before.SizeAfterBytes, before.FragmentationAfterBytes))
+        if (
+            !IsDue(
+                before.SizeAfterBytes,
+                before.FragmentationAfterBytes,
+                AfterFullCollection(PinnedHeap).SizeAfterBytes
+            )
+        )
             return;
         var start = Stopwatch.GetTimestamp();
         GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: true, compacting: true);

@@ -60,7 +60,7 @@ internal sealed partial class NodeActors : IDisposable
         _log = loggers.CreateLogger<NodeActors>();
         _runtime = new NodeRuntime(settings, disk, system, metrics, _log);
         var (nodeStatus, directory, stateCache) = (_runtime.NodeStatus, _runtime.Directory, _runtime.StateCache);
-        Memory = memory ?? new NodeMemory(settings.Memory);
+        Memory = memory ?? new NodeMemory(settings.Memory, new(new ProcessSlabs()));
         RedisLimits = RedisConnections.LimitsOf(settings, Memory);
         _feed = new ChangeFeed(TimeProvider.System, settings.Memory[MemoryUse.Watches]);
         PubSub = new PubSub { IsCluster = settings.Redis.IsCluster };
@@ -72,14 +72,14 @@ internal sealed partial class NodeActors : IDisposable
             MaxCollectedBytes = settings.Memory[MemoryUse.Snapshots] / 4,
         };
         loading ??= new(settings.Memory);
-        _replicaDisk = new ReplicaDisk(settings, disk, metrics, _local, loading, _log);
+        _replicaDisk = new ReplicaDisk(settings, disk, metrics, _local, Memory.Pages, loading, _log);
         var membership = new MembershipLifecycle(_runtime);
         membership.FinishRecovery(_replicaDisk);
         var votes = new AcceptorStore(disk);
         var remembered = votes.Votes.State?.Formation == votes.Formation ? votes.Votes.State : null;
         if (remembered is not null)
             stateCache.LearnPartitions(remembered);
-        _site = settings.Site is null ? null : new SiteLifecycle(_runtime, settings.Site);
+        _site = settings.Site is null ? null : new SiteLifecycle(_runtime, settings.Site, Memory.Pages);
         Secrets = new SecretSource(new SettingsReader(settings.Config, "failover"), TimeProvider.System, LogSecret);
         nodeStatus.Signs = !Secrets.Current.IsEmpty;
         if (
@@ -283,6 +283,7 @@ internal sealed partial class NodeActors : IDisposable
             ReplicaTimeout = replication.ReplicaTimeout,
             SwitchoverTimeout = replication.SwitchoverTimeout,
             Memory = Memory.OpenAccount(),
+            Pages = Memory.Pages,
         };
         return new DataSetup(
             options,

@@ -38,6 +38,7 @@ internal sealed partial class NodeHost(
     private NodeDirectory? _disk;
     private ActorSystem? _system;
     private NodeActors? _actors;
+    private ITimer? _trims;
     private NodeService? _service;
     private AdminService? _admin;
     private NodeStartup? _startup;
@@ -87,7 +88,16 @@ internal sealed partial class NodeHost(
         if (settings.HugePages)
             HugePages.Start();
         if (settings.HasData)
+        {
             HeapCompaction.OfProcess.Start(loggers.CreateLogger<HeapCompaction>());
+            _trims = TimeProvider.System.CreateTimer(
+                _ => memory.Pages?.Trim(),
+                null,
+                ProcessSlabs.TrimInterval,
+                ProcessSlabs.TrimInterval
+            );
+        }
+
         if (settings.HasData && settings.Redis.Port > 0)
             _ = Task.Run(
                 new RedisExecutor(RedisConnections.LimitsOf(settings, memory)) { IsDetached = true }.WarmUp,
@@ -186,6 +196,7 @@ internal sealed partial class NodeHost(
     /// <summary>Releases the ports and the data directory. The actor system has terminated by now.</summary>
     public void Dispose()
     {
+        _trims?.Dispose();
         _actors?.Dispose();
         _disk?.Dispose();
     }

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Failover.Core.Replication;
+using Failover.Core.Store.Pages;
 using Failover.Node.Metrics;
 using Failover.Node.Replication;
 
@@ -26,6 +27,7 @@ internal sealed partial class ReplicaDisk : IDisposable
         NodeDirectory disk,
         FailoverMetrics metrics,
         LocalRoutes local,
+        PagePool? pages,
         LoadProgress loading,
         ILogger log
     )
@@ -41,6 +43,7 @@ internal sealed partial class ReplicaDisk : IDisposable
         {
             var options = new StorageOptions(LogBytes: settings.Replication.SnapshotAfter.PinnedLogBytes)
             {
+                Pages = pages,
                 Loading = loading,
                 ExpectedEnd = disk.LogEnd,
             };

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Failover.Core.Store.Pages;
 using Failover.Node.Replication;
 using Failover.Node.Routing;
 using Failover.Node.Sites;
@@ -6,7 +7,7 @@ using Failover.Node.Sites;
 namespace Failover.Node.Hosting;
 
 /// <summary>Owns the connection to the other site, and starts what replicates from it and coordinates with it.</summary>
-internal sealed class SiteLifecycle(NodeRuntime runtime, SiteSettings settings) : IDisposable
+internal sealed class SiteLifecycle(NodeRuntime runtime, SiteSettings settings, PagePool? pages) : IDisposable
 {
     private readonly OtherSite _other = new(settings);
     private readonly RemoteSiteStatus _status = new();
@@ -23,7 +24,10 @@ internal sealed class SiteLifecycle(NodeRuntime runtime, SiteSettings settings) 
             findReplica,
             runtime.Settings.DataDirectory,
             runtime.Log
-        );
+        )
+        {
+            Pages = pages,
+        };
         _ = new SiteCopier(setup, partition).Run(_stopping.Token);
     }
 

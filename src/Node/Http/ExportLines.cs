@@ -26,6 +26,7 @@ internal enum LineFormat
 }
 
 /// <summary>Renders the items of several partitions, in key order.</summary>
+/// <param name="maps">They are unpinned when this is disposed.</param>
 internal sealed class ExportLines(StoredMap[] maps, LineFormat format) : IDisposable
 {
     /// <summary>Importing one part must not hold up the event loop.</summary>
@@ -97,7 +98,11 @@ internal sealed class ExportLines(StoredMap[] maps, LineFormat format) : IDispos
         }
     }
 
-    public void Dispose() => _items.Dispose();
+    public void Dispose()
+    {
+        _items.Dispose();
+        Array.ForEach(maps, map => map.Unpin());
+    }
 
     /// <returns>Where the value ends in the line.</returns>
     private int WriteItem(Utf8JsonWriter writer, in Item item, Bytes json, StoredMap map)

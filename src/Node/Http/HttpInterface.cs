@@ -41,7 +41,10 @@ internal static class HttpInterface
         services.AddSingleton<MetricsRegistry>().AddSingleton<RequestMetrics>().AddSingleton<EventStream>();
         services.AddSingleton<MetricsHistory>().AddSingleton<KeyStream>().AddSingleton<LargeBodies>();
         services.AddSingleton<LargeResponses>().AddSingleton<DataHistory>();
-        services.AddSingleton(provider => new NodeMemory(provider.GetRequiredService<NodeSettings>().Memory));
+        services.AddSingleton(provider => new NodeMemory(
+            provider.GetRequiredService<NodeSettings>().Memory,
+            new(new ProcessSlabs())
+        ));
         // Lets the application add its own metrics to /metrics.
         services.AddSingleton(provider => provider.GetRequiredService<MetricsRegistry>().Create);
         services.ConfigureHttpJsonOptions(json =>

@@ -167,6 +167,7 @@ internal static class SiteEndpoints
         }
         finally
         {
+            snapshot.Entries.Unpin();
             File.Delete(file);
         }
     }

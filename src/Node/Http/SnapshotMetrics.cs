@@ -242,6 +242,12 @@ internal sealed class SnapshotMetrics
                 "Total bytes allocated on the managed heap since the process started."
             )
             .IncTo(GC.GetTotalAllocatedBytes());
+        _registry
+            .Create.CreateCounter(
+                "failover_gc_pause_seconds_total",
+                "Total time for which garbage collections have stopped the process."
+            )
+            .IncTo(GC.GetTotalPauseDuration().TotalSeconds);
     }
 
     private void Gauge(string name, string help, double value) => _registry.Create.CreateGauge(name, help).Set(value);

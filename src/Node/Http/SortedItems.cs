@@ -28,7 +28,7 @@ internal sealed unsafe class SortedItems : IDisposable
         var entries = new Span<Entry>(_index, capacity);
         foreach (var (number, (keys, map)) in _tables.Index())
         {
-            foreach (var at in keys.Addresses.Where(at => !keys.ItemAt(at).IsExpiredAt(map.Time)))
+            foreach (var at in keys.Addresses.Where(at => !keys.Borrow(at).IsExpiredAt(map.Time)))
                 entries[Count++] = new Entry(number, at);
         }
 

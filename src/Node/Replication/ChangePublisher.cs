@@ -14,6 +14,8 @@ internal sealed class ChangePublisher(Replica replica, PartitionFeed feed, WaitQ
         blocked.Changed(item.Key);
     }
 
+    public void Editing(in Value value) => feed.Editing(value);
+
     public void Notified(Bytes key, Bytes name) =>
         setup.PubSub.KeyspaceEvents.Notify(
             setup.Options.Partition.Value,

@@ -54,6 +54,7 @@ internal sealed class DataActor : ReceiveActor, IReplicaHost
             setup.NodeStatus.LeaseOf(setup.Options.Partition),
             setup.Clock.Now
         );
+        recovered.Snapshot.Entries.Unpin();
         _checkpoints = store is null ? null : new Checkpoints(_replica, store, setup.SnapshotAfter, _self);
         _flowControl = new ReplyFlowControl(setup.Clock, Context, Submit);
         _replies = new ReplySender(setup, _flowControl, Context);
@@ -128,6 +129,7 @@ internal sealed class DataActor : ReceiveActor, IReplicaHost
         _driver.End();
         _size.Set(0, 0);
         _replies.Stop();
+        _replica.Data.Map.Free();
         _setup.Options.Memory?.Dispose();
         _store?.Dispose();
     }

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Akka.Actor;
 using Failover.Core.Membership;
 using Failover.Core.Replication;
+using Failover.Core.Store.Pages;
 using Failover.Node.Replication;
 
 namespace Failover.Node.Sites;
@@ -109,7 +110,7 @@ internal sealed class SiteCopier(SiteCopierSetup setup, PartitionId partition)
                 await (stream ?? throw new InvalidDataException("no snapshot was received")).CopyToAsync(copy, stop);
             }
 
-            var snapshot = SnapshotFile.Read(LocalDisk.Instance, file).Snapshot;
+            var snapshot = SnapshotFile.Read(LocalDisk.Instance, file, setup.Pages).Snapshot;
             if (await Ask(token => new ReplicaInput.Adopt(token, snapshot)) is RequestOutcome.Copied)
                 setup.Log.LogAdopted(partition, snapshot.At, Stopwatch.GetElapsedTime(started).TotalSeconds);
         }
@@ -136,7 +137,11 @@ internal sealed record SiteCopierSetup(
     Func<PartitionId, IActorRef?> Replica,
     string Directory,
     ILogger Log
-);
+)
+{
+    /// <summary>Where a received snapshot is loaded, so that the replica can take it over.</summary>
+    public PagePool? Pages { get; init; }
+}
 
 internal static partial class SiteLog
 {

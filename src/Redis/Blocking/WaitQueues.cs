@@ -99,11 +99,10 @@ internal sealed class WaitQueues(Func<Instant> clock)
 
     public void Leave(Ticket ticket) => Remove(ticket, _changed);
 
-    /// <param name="key">It must stay valid until <see cref="Serve"/>.</param>
     public void Changed(Bytes key)
     {
-        if (_lines.Count > 0 && _lines.ContainsKey(key))
-            _changed.Add(key);
+        if (_lines.Count > 0 && _lines.ContainsKey(key) && !_changed.Contains(key))
+            _changed.Add(new Bytes(key.Span.ToArray()));
     }
 
     /// <summary>A log entry has been applied.</summary>

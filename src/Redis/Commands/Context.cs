@@ -8,9 +8,6 @@ internal abstract class Context(RedisLimits limits)
     /// <summary>A unit that handles more elements moves to a worker thread.</summary>
     private const int MaxInlineWork = 2_000;
 
-    /// <summary>A longer reply is produced while it is encoded: an object for each element would survive garbage collections.</summary>
-    private const int MaxBuiltElements = 256;
-
     private long _work;
     private long _replyBytes;
 
@@ -81,32 +78,30 @@ internal abstract class Context(RedisLimits limits)
         return Keys.Find(Own(name));
     }
 
-    public Bytes Checked(Bytes value) =>
-        value.Length <= limits.ValueBytes
-            ? value
-            : throw new ErrorReplyException("ERR the value is too large (failover.limits.value)");
+    public Bytes Checked(Bytes value)
+    {
+        CheckLength(value.Length);
+        return value;
+    }
+
+    public void CheckLength(long valueBytes)
+    {
+        if (valueBytes > limits.ValueBytes)
+            throw new ErrorReplyException("ERR the value is too large (failover.limits.value)");
+    }
 
     /// <summary>Accounts for an element of an aggregate reply while it is built: reading a JSON value copies it.</summary>
     public Reply Counted(Reply element) =>
         (_replyBytes += element.Size) <= limits.ReplyBytes ? element : throw ReplyTooLarge;
 
     /// <summary>Announces a reply of this many elements, before building it.</summary>
-    public void Expect(long elements)
+    /// <param name="work">By default, one for each element.</param>
+    public void Expect(long elements, long? work = null)
     {
         if (elements > limits.ReplyBytes / Reply.Null.Size)
             throw ReplyTooLarge;
-        Spend(elements);
+        Spend(work ?? elements);
     }
-
-    /// <param name="elements">It may be enumerated several times, after the command has returned.</param>
-    public IReadOnlyCollection<Reply> Elements(int count, IEnumerable<Reply> elements)
-    {
-        Expect(count);
-        return count > MaxBuiltElements ? new LazyElements(count, elements) : elements.ToList();
-    }
-
-    /// <inheritdoc cref="Elements"/>
-    public Reply Array(int count, IEnumerable<Reply> elements) => Reply.Array(Elements(count, elements));
 
     /// <summary>Whether the command may take from a key, and still leaves something for each command that blocked before it.</summary>
     /// <param name="count">The elements that one such command takes.</param>
@@ -176,7 +171,7 @@ internal abstract class Context(RedisLimits limits)
 
     public abstract Reply RunScript(Bytes source, ReadOnlySpan<Bytes> keys, ReadOnlySpan<Bytes> args, bool isReadOnly);
 
-    protected ErrorReplyException ReplyTooLarge => new($"ERR the reply is larger than {limits.ReplyBytes >> 20} MiB");
+    public ErrorReplyException ReplyTooLarge => new($"ERR the reply is larger than {limits.ReplyBytes >> 20} MiB");
 
     protected void BeginCommand(int words)
     {
@@ -195,15 +190,6 @@ internal abstract class Context(RedisLimits limits)
         HashSlot.PartitionOf(name, Partitions).Value is var owner && owner == Partition
             ? name
             : throw new OtherPartitionException(owner);
-
-    private sealed class LazyElements(int count, IEnumerable<Reply> elements) : IReadOnlyCollection<Reply>
-    {
-        public int Count => count;
-
-        public IEnumerator<Reply> GetEnumerator() => elements.GetEnumerator();
-
-        System.Collections.IEnumerator System.Collections.IEnumerable.GetEnumerator() => GetEnumerator();
-    }
 }
 
 internal interface IRemoteKeys

@@ -110,6 +110,7 @@ internal sealed class RedisExecutor(RedisLimits limits) : Context(limits), IExec
         finally
         {
             _changes.Release();
+            Aggregates.Reset();
             // An idle partition would keep its last request alive.
             if (payload.IsAtEnd)
             {
@@ -337,12 +338,14 @@ internal sealed class RedisExecutor(RedisLimits limits) : Context(limits), IExec
         var isValid = true;
         for (var i = 0; i < watched.Length; i += 2)
             isValid &= IsUnchanged(watched[i], watched[i + 1].ToNumber());
-        var (replies, size) = (new List<Reply>(), 0L);
+        var (replies, size, written) = (new List<Reply>(), 0L, default(HashSet<Bytes>));
         while (CommandUnit.ReadWords(ref payload, _words) is { IsEmpty: false } words)
         {
             if (!isValid)
                 continue;
+            var start = Keys.Save();
             replies.Add(RunTimed(words));
+            Keys.Release(start, ref written);
             size = Bounded(size + replies[^1].Size);
         }
 
@@ -353,9 +356,7 @@ internal sealed class RedisExecutor(RedisLimits limits) : Context(limits), IExec
     {
         var start = Keys.Save();
         var reply = Run(spec, words);
-        // Most scripts change too little for their earlier values to matter.
-        if (start.Changes > 16)
-            Keys.Release(start, _written ??= []);
+        Keys.Release(start, ref _written);
         return reply;
     }
 

@@ -18,9 +18,9 @@ internal static class HashCommands
         new("HSETNX", 4, Traits.WritesKey, (c, a) => Reply.Integer(Get(c, a) is null ? Set(c, a) : 0)),
         new("HGET", 3, Traits.Key, (c, a) => Reply.BulkOrNull(Get(c, a))),
         new("HMGET", -3, Traits.Key, GetMany),
-        new("HGETALL", 2, Traits.Key, (c, a) => Reply.Map([.. Fields(c, a[0]).SelectMany(Pair)])),
-        new("HKEYS", 2, Traits.Key, (c, a) => Reply.Array([.. Fields(c, a[0]).Select(f => Reply.Bulk(f.Name))])),
-        new("HVALS", 2, Traits.Key, (c, a) => Reply.Array([.. Fields(c, a[0]).Select(f => Reply.Bulk(f.Value))])),
+        new("HGETALL", 2, Traits.Key, (c, a) => Listing(c, a[0], '%', WritePair)),
+        new("HKEYS", 2, Traits.Key, (c, a) => Listing(c, a[0], '*', (to, field) => to.Bulk(Field.NameIn(field)))),
+        new("HVALS", 2, Traits.Key, (c, a) => Listing(c, a[0], '*', (to, field) => to.Bulk(Field.ValueIn(field)))),
         new("HLEN", 2, Traits.Key, (c, a) => Reply.Integer(HashType.Count(Hash(c, a[0])))),
         new("HEXISTS", 3, Traits.Key, (c, a) => Reply.Flag(Get(c, a) is not null)),
         new("HSTRLEN", 3, Traits.Key, (c, a) => Reply.Integer(Get(c, a)?.Length ?? 0)),
@@ -44,11 +44,18 @@ internal static class HashCommands
 
     private static IEnumerable<Reply> Pair(Field field) => [Reply.Bulk(field.Name), Reply.Bulk(field.Value)];
 
-    private static IEnumerable<Field> Fields(Context context, Bytes key)
+    private static void WritePair(ReplyWriter to, ReadOnlySpan<byte> field)
+    {
+        to.Bulk(Field.NameIn(field));
+        to.Bulk(Field.ValueIn(field));
+    }
+
+    private static Reply Listing(Context context, Bytes key, char kind, Action<ReplyWriter, ReadOnlySpan<byte>> write)
     {
         var hash = Hash(context, key);
-        context.Spend(HashType.Count(hash));
-        return HashType.Fields(hash);
+        var writer = context.BeginAggregate(kind, HashType.Count(hash) * (kind == '%' ? 2 : 1), hash.Size);
+        HashType.ForEach(hash, writer, write);
+        return context.EndAggregate(writer);
     }
 
     private static Reply GetMany(Context context, ReadOnlySpan<Bytes> args)
@@ -139,27 +146,12 @@ internal static class HashCommands
     /// <param name="count">Negative allows repetitions.</param>
     private static Field[] Draw(Context context, Bytes key, long count)
     {
-        const int neighbours = 16;
-        if (Hash(context, key).Collection is not FieldTrie trie || Math.Abs(count) >= trie.Count / (4 * neighbours))
-        {
-            Field[] all = [.. Fields(context, key)];
-            return Array.ConvertAll(context.Sample(all.Length, count), index => all[index]);
-        }
-
-        // A few fields of a large hash. Choosing among neighbours evens out the gaps between their hashes.
-        context.Spend(Math.Abs(count) * neighbours);
-        var (drawn, names, page) = (new List<Field>(), new HashSet<Bytes>(), new List<Field>());
-        while (drawn.Count < Math.Abs(count))
-        {
-            page.Clear();
-            if (trie.Scan((uint)Random.Shared.NextInt64(1L << 32), neighbours, page) == 0)
-                trie.Scan(0, neighbours, page);
-            var field = page[Random.Shared.Next(page.Count)];
-            if (count < 0 || names.Add(field.Name))
-                drawn.Add(field);
-        }
-
-        return [.. drawn];
+        var hash = Hash(context, key);
+        var indexes = context.Sample(HashType.Count(hash), count);
+        if (hash.Tree is not null)
+            return Array.ConvertAll(indexes, index => new FieldTree(hash)[index]);
+        Field[] all = [.. HashType.Fields(hash)];
+        return Array.ConvertAll(indexes, index => all[index]);
     }
 
     private static bool IsPaged(in Value hash, int pageSize) =>
@@ -174,15 +166,8 @@ internal static class HashCommands
             )
         );
 
-    private static FieldTrie TrieOf(in Value hash)
-    {
-        if (hash.Collection is FieldTrie large)
-            return large;
-        var trie = new FieldTrie();
-        foreach (var field in HashType.Fields(hash))
-            trie.Set(field);
-        return trie;
-    }
+    private static FieldTree TreeOf(in Value hash) =>
+        new(hash.Tree is not null ? hash : FieldTree.Empty.Set([.. HashType.Fields(hash)], space: null));
 
     private static Reply Scan(Context context, ReadOnlySpan<Bytes> args)
     {
@@ -193,7 +178,7 @@ internal static class HashCommands
         var options = ScanOptions.Parse(args[2..], hasType: false);
         var (page, next) = (new List<Field>(), 0u);
         if (IsPaged(hash, cursor == 0 ? options.Count : 0))
-            next = TrieOf(hash).Scan((uint)cursor, options.Count, page);
+            next = TreeOf(hash).Scan((uint)cursor, options.Count, page);
         else
             page.AddRange(HashType.Fields(hash));
         context.Spend(page.Sum(field => (long)field.Name.Length) * options.Pattern.Pattern.Length / 1024);

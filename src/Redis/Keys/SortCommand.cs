@@ -88,7 +88,7 @@ internal static class SortCommand
         var arrow = text[star..^1].IndexOf("->"u8) is >= 0 and var at ? star + at : text.Length;
         byte[] key = [.. text[..star], .. element.Span, .. text[(star + 1)..arrow]];
         var value = key.Length > 0 ? context.FindQualified(Databases.KeyIn(context.Database, key)).Value : default;
-        return arrow == text.Length ? StringType.Read(value)
+        return arrow == text.Length ? (StringType.Read(value) is { Exists: true } whole ? whole.Text : default(Bytes?))
             : HashType.Read(value) is { } hash ? HashType.Find(hash, new Bytes(pattern.Memory[(arrow + 2)..]))?.Value
             : null;
     }

@@ -78,10 +78,13 @@ internal static class ListCommands
     {
         var count = (int)Math.Min(wanted, list.Count);
         var start = isLeft ? 0 : list.Count - count;
-        var reply = context.Array(count, list.Records.Range(start, start + count, !isLeft).Select(Reply.Bulk));
+        var reply = Elements(context, list, start, start + count, !isLeft);
         Drop(list, isLeft, count);
         return reply;
     }
+
+    private static Reply Elements(Context context, Stored list, int start, int end, bool reverse) =>
+        context.Aggregate('*', list.Records, (start, end, reverse), (to, element) => to.Bulk(element));
 
     private static void Drop(Stored list, bool isLeft, int count)
     {
@@ -131,7 +134,7 @@ internal static class ListCommands
     {
         var (first, last, list) = (args[1].ToNumber(), args[2].ToNumber(), List(context, args[0]));
         var (start, end) = Collections.Range(first, last, list.Count);
-        return context.Array(end - start, list.Records.Range(start, end).Select(Reply.Bulk));
+        return Elements(context, list, start, end, reverse: false);
     }
 
     private static Reply Position(Context context, ReadOnlySpan<Bytes> args)

@@ -3,6 +3,9 @@ namespace Failover.Redis.Protocol;
 /// <summary>Scores and timeouts, as Redis reads and writes them.</summary>
 internal static class Doubles
 {
+    /// <summary>No formatted number is longer.</summary>
+    public const int MaxLength = 32;
+
     private const NumberStyles Style =
         NumberStyles.AllowLeadingSign | NumberStyles.AllowDecimalPoint | NumberStyles.AllowExponent;
 
@@ -26,10 +29,33 @@ internal static class Doubles
     /// <summary>The shortest text that reads back as the same number. It has an exponent in the same cases as in Redis 7.2.</summary>
     public static Bytes Format(double number)
     {
-        if (number == 0 && double.IsNegative(number))
+        Span<byte> text = stackalloc byte[MaxLength];
+        return new Bytes(text[..Format(number, text)].ToArray());
+    }
+
+    /// <inheritdoc cref="Format(double)"/>
+    /// <returns>Its length.</returns>
+    public static int Format(double number, Span<byte> to)
+    {
+        int length;
+        if (
+            Math.Abs(number) <= long.MaxValue / 2
+            && double.IsInteger(number)
+            && !(number == 0 && double.IsNegative(number))
+        )
+            ((long)number).TryFormat(to, out length, default, CultureInfo.InvariantCulture);
+        // In this range, neither Redis nor .NET uses an exponent.
+        else if (Math.Abs(number) is >= 0.001 and < 10_000)
+            number.TryFormat(to, out length, "R", CultureInfo.InvariantCulture);
+        else
+            length = Encoding.ASCII.GetBytes(FormatRare(number), to);
+        return length;
+    }
+
+    private static string FormatRare(double number)
+    {
+        if (number == 0)
             return "-0";
-        if (Math.Abs(number) <= long.MaxValue / 2 && double.IsInteger(number))
-            return new Bytes(ArgumentParser.FromNumber((long)number));
         if (double.IsInfinity(number))
             return number > 0 ? "inf" : "-inf";
 

@@ -34,6 +34,25 @@ internal static class EncodedReplies
         return elements;
     }
 
+    /// <summary>Decodes nested arrays of bulk strings, and advances past them. The strings are copied.</summary>
+    public static Reply Decode(ref ReadOnlySpan<byte> replies)
+    {
+        var line = replies[..replies.IndexOf((byte)'\r')];
+        var count = int.Parse(line[1..], CultureInfo.InvariantCulture);
+        replies = replies[(line.Length + 2)..];
+        if (line[0] == '$')
+        {
+            var text = replies[..count].ToArray();
+            replies = replies[(count + 2)..];
+            return Reply.Bulk(text);
+        }
+
+        var items = new Reply[count];
+        for (var i = 0; i < count; i++)
+            items[i] = Decode(ref replies);
+        return Reply.Array(items);
+    }
+
     /// <returns>The length of the first reply.</returns>
     public static int LengthOf(ReadOnlySpan<byte> replies)
     {

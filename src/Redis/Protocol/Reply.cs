@@ -1,10 +1,12 @@
+using Failover.Core.Store.Trees;
+
 namespace Failover.Redis.Protocol;
 
 /// <summary>A reply, before it is encoded as RESP2 or RESP3. It refers to stored values without copying them.</summary>
 internal sealed class Reply
 {
     /// <summary>A type byte, a 64-bit number and two line ends.</summary>
-    private const int MaxFraming = 32;
+    public const int MaxFraming = 32;
 
     public static readonly Reply Ok = Simple("OK");
     public static readonly Reply Null = new('$') { IsNull = true };
@@ -12,6 +14,9 @@ internal sealed class Reply
 
     private static readonly Reply Zero = new(':');
     private static readonly Reply One = new(':') { Number = 1 };
+
+    /// <summary>Replaces <see cref="Text"/> in a large bulk string.</summary>
+    private RecordTree? Chunks { get; init; }
 
     private Reply(char kind, Bytes text = default, IReadOnlyCollection<Reply>? items = null) =>
         (Kind, Text, Items) = (kind, text, items);
@@ -29,7 +34,7 @@ internal sealed class Reply
     public bool IsError => Kind == '-';
 
     /// <summary>An upper bound of the encoded length.</summary>
-    public long Size => MaxFraming + Text.Length + (Items?.Sum(item => item.Size) ?? 0);
+    public long Size => MaxFraming + Text.Length + (Chunks?.Count ?? 0) + (Items?.Sum(item => item.Size) ?? 0);
 
     public static Reply Simple(string text) => new('+', OneLine(text));
 
@@ -51,6 +56,9 @@ internal sealed class Reply
     public static Reply Bulk(byte[] bytes) => new('$', new Bytes(bytes));
 
     public static Reply Bulk(Bytes bytes) => new('$', bytes);
+
+    /// <summary>A bulk string that is copied straight from its pages when it is encoded. A script cannot read it.</summary>
+    public static Reply Bulk(RecordTree chunks) => new('$') { Chunks = chunks };
 
     public static Reply BulkOrNull(Bytes? bytes) => bytes is { } text ? new('$', text) : Null;
 
@@ -94,6 +102,14 @@ internal sealed class Reply
 
     public void WriteTo(IBufferWriter<byte> output, bool isResp3)
     {
+        if (Chunks is { } chunks)
+        {
+            output.Advance(Header(output.GetSpan(MaxFraming + chunks.Count), Kind, chunks.Count));
+            chunks.WriteTo(output, 0, chunks.Count);
+            output.Write("\r\n"u8);
+            return;
+        }
+
         if (Items is null)
         {
             output.Advance(WriteScalar(output.GetSpan(MaxFraming + Text.Length), isResp3));
@@ -101,16 +117,18 @@ internal sealed class Reply
         }
 
         if (Kind != '\0')
-            output.Advance(
-                Header(
-                    output.GetSpan(MaxFraming),
-                    isResp3 ? Kind : '*',
-                    isResp3 && Kind == '%' ? Items.Count / 2 : Items.Count
-                )
-            );
+            output.Advance(AggregateHeader(output.GetSpan(MaxFraming), Kind, Items.Count, isResp3));
         foreach (var item in Items)
             item.WriteTo(output, isResp3);
     }
+
+    /// <returns>The length that it has written.</returns>
+    public static int AggregateHeader(Span<byte> to, char kind, int count, bool isResp3) =>
+        Header(to, isResp3 ? kind : '*', isResp3 && kind == '%' ? count / 2 : count);
+
+    /// <inheritdoc cref="AggregateHeader"/>
+    public static int WriteBulk(Span<byte> to, ReadOnlySpan<byte> text) =>
+        EndLine(to, Copy(text, to, Header(to, '$', text.Length)));
 
     private int WriteScalar(Span<byte> to, bool isResp3)
     {
@@ -128,21 +146,35 @@ internal sealed class Reply
                 break;
             case ',' or '(' when !isResp3:
             case '$' or '=':
-                length = Header(to, '$', Text.Length);
-                break;
+                return WriteBulk(to, Text.Span);
             default:
                 to[0] = (byte)Kind;
                 break;
         }
 
-        return Copy("\r\n"u8, to, Copy(Text.Span, to, length));
+        return EndLine(to, Copy(Text.Span, to, length));
     }
 
     private static int Header(Span<byte> to, char kind, long number)
     {
         to[0] = (byte)kind;
+        // Most lengths have one or two digits.
+        if ((ulong)number < 100)
+        {
+            var (tens, ones) = Math.DivRem((uint)number, 10u);
+            var last = tens == 0 ? 1 : 2;
+            (to[1], to[last]) = ((byte)('0' + tens), (byte)('0' + ones));
+            return EndLine(to, last + 1);
+        }
+
         number.TryFormat(to[1..], out var digits, default, CultureInfo.InvariantCulture);
-        return Copy("\r\n"u8, to, 1 + digits);
+        return EndLine(to, 1 + digits);
+    }
+
+    private static int EndLine(Span<byte> to, int at)
+    {
+        (to[at], to[at + 1]) = ((byte)'\r', (byte)'\n');
+        return at + 2;
     }
 
     private static int Copy(ReadOnlySpan<byte> bytes, Span<byte> to, int at)

@@ -18,9 +18,9 @@ internal static class SetCommands
         new("SMEMBERS", 2, Traits.Key, Members),
         new("SRANDMEMBER", -2, Traits.Key, Pick),
         new("SSCAN", -3, Traits.Key, (c, a) => c.Scan(a, DataType.UnorderedSet, [], r => [SetType.MemberOf(r)])),
-        new("SUNION", -2, Traits.Key, (c, a) => ToReply(Union(c, Sets(c, a)))),
-        new("SINTER", -2, Traits.Key, (c, a) => ToReply(Intersection(c, Sets(c, a)))),
-        new("SDIFF", -2, Traits.Key, (c, a) => ToReply(Difference(c, Sets(c, a)))),
+        new("SUNION", -2, Traits.Key, (c, a) => ToReply(c, Union(c, Sets(c, a)))),
+        new("SINTER", -2, Traits.Key, (c, a) => ToReply(c, Intersection(c, Sets(c, a)))),
+        new("SDIFF", -2, Traits.Key, (c, a) => ToReply(c, Difference(c, Sets(c, a)))),
         new("SUNIONSTORE", -3, Traits.WritesKey, (c, a) => Store(c, a[0], Union(c, Sets(c, a[1..])), "sunionstore")),
         new("SINTERSTORE", -3, Traits.WritesKey, (c, a) =>
             Store(c, a[0], Intersection(c, Sets(c, a[1..])), "sinterstore")
@@ -40,7 +40,7 @@ internal static class SetCommands
     private static int Add(Context context, Stored set, ReadOnlySpan<Bytes> members)
     {
         var edit = set.Edit();
-        var added = SetType.Add(edit, members.ToArray().Select(context.Checked));
+        var added = SetType.Add(edit, Array.ConvertAll(members.ToArray(), context.Checked));
         set.Save(edit, "sadd");
         return added;
     }
@@ -109,7 +109,9 @@ internal static class SetCommands
     private static Reply Members(Context context, ReadOnlySpan<Bytes> args)
     {
         var set = Set(context, args[0]).Records;
-        return Reply.Set(context.Elements(set.Count, SetType.Members(set).Select(Reply.Bulk)));
+        return SetType.IsUnordered(set)
+            ? context.Aggregate('~', set, (0, set.Count, false), (to, record) => to.Bulk(SetType.MemberOf(record)))
+            : ToReply(context, SetType.Members(set));
     }
 
     private static IEnumerable<Bytes> Union(Context context, RecordSequence[] sets)
@@ -120,9 +122,22 @@ internal static class SetCommands
 
     private static IEnumerable<Bytes> Intersection(Context context, RecordSequence[] sets)
     {
-        var smallest = sets.MinBy(set => set.Count);
+        sets = [.. sets.OrderBy(set => set.Count)];
+        var (smallest, others) = (sets[0], sets[1..]);
         context.Spend((long)smallest.Count * sets.Length);
-        return SetType.Members(smallest).Where(member => Array.TrueForAll(sets, set => Contains(set, member)));
+        var records = SetType.IsUnordered(smallest) ? smallest.All : SetType.Members(smallest).Select(SetType.RecordOf);
+        return records.Where(IsInOthers).Select(SetType.MemberOf);
+
+        bool IsInOthers(Bytes record)
+        {
+            foreach (var set in others)
+            {
+                if (!SetType.Contains(set, record, out _))
+                    return false;
+            }
+
+            return true;
+        }
     }
 
     private static IEnumerable<Bytes> Difference(Context context, RecordSequence[] sets)
@@ -131,7 +146,8 @@ internal static class SetCommands
         return SetType.Members(sets[0]).Where(member => !sets.Skip(1).Any(set => Contains(set, member)));
     }
 
-    private static Reply ToReply(IEnumerable<Bytes> members) => Reply.Set([.. members.Select(Reply.Bulk)]);
+    private static Reply ToReply(Context context, IEnumerable<Bytes> members) =>
+        context.Aggregate('~', members.ToList());
 
     private static Reply Store(Context context, Bytes key, IEnumerable<Bytes> members, string name)
     {

@@ -95,7 +95,7 @@ internal static class CombiningCommands
         if (target is { } stored)
             return context.Store(stored, members, name);
         var sorted = members.Order().ToList();
-        return context.Members(sorted.Count, sorted, withScores);
+        return context.Members([.. sorted], withScores);
     }
 
     private static IEnumerable<Scored> Members(

@@ -64,10 +64,9 @@ internal static class RangeCommands
         var skipped = offset < 0 ? end - start : (int)Math.Min(offset, end - start);
         var count = (int)Math.Min(limit < 0 ? long.MaxValue : limit, end - start - skipped);
         start = reverse ? end - skipped - count : start + skipped;
-        var members = set.Range(start, start + count, reverse);
         return target is { } key
-            ? context.Store(key, members, "zrangestore")
-            : context.Members(count, members, withScores);
+            ? context.Store(key, set.Range(start, start + count, reverse), "zrangestore")
+            : context.Members(set, (start, start + count, reverse), withScores);
     }
 
     private static Reply Count(Context context, ReadOnlySpan<Bytes> args, By by)

@@ -50,10 +50,21 @@ internal static class SortedSetCommands
     }
 
     /// <summary>With scores, RESP3 has a pair for each member, and RESP2 a flat list.</summary>
-    public static Reply Members(this Context context, int count, IEnumerable<Scored> members, bool withScores) =>
-        !withScores ? context.Array(count, members.Select(scored => Reply.Bulk(scored.Member)))
-        : context.IsResp3 ? context.Array(count, members.Select(scored => Reply.Array(Pair(scored))))
-        : context.Array(2 * count, members.SelectMany(Pair));
+    public static Reply Members(
+        this Context context,
+        ScoredSet set,
+        (int Start, int End, bool Reverse) ranks,
+        bool withScores
+    ) =>
+        context.Aggregate(
+            '*',
+            set.Records,
+            ranks,
+            withScores
+                ? (to, record) => WritePair(to, ScoredSet.MemberIn(record), ScoredSet.ScoreIn(record))
+                : (to, record) => to.Bulk(ScoredSet.MemberIn(record)),
+            each: withScores && !context.IsResp3 ? 2 : 1
+        );
 
     public static Reply Store(this Context context, Bytes key, IEnumerable<Scored> members, string name)
     {
@@ -67,6 +78,24 @@ internal static class SortedSetCommands
 
         Stored.Replace(context, key, DataType.SortedSet, content, name);
         return Reply.Integer(count);
+    }
+
+    public static Reply Members(this Context context, Scored[] members, bool withScores)
+    {
+        if (!withScores)
+            return context.Aggregate('*', Array.ConvertAll(members, scored => scored.Member));
+        var writer = context.BeginAggregate('*', members.Length * (context.IsResp3 ? 1 : 2), bytes: 0);
+        foreach (var (member, score) in members)
+            WritePair(writer, member.Span, score);
+        return context.EndAggregate(writer);
+    }
+
+    private static void WritePair(ReplyWriter to, ReadOnlySpan<byte> member, double score)
+    {
+        if (to.IsResp3)
+            to.Aggregate('*', 2);
+        to.Bulk(member);
+        to.Double(score);
     }
 
     private static Reply[] Pair(Scored scored) => [Reply.Bulk(scored.Member), Reply.Double(scored.Score)];
@@ -169,7 +198,7 @@ internal static class SortedSetCommands
             throw new ErrorReplyException("ERR value is out of range");
         var set = context.SortedSet(args[0]).Set;
         var picked = Array.ConvertAll(context.Sample(set.Count, count), rank => ScoredSet.Read(set.Records[rank]));
-        return args.Length > 1 ? context.Members(picked.Length, picked, withScores)
+        return args.Length > 1 ? context.Members(picked, withScores)
             : picked is [var one] ? Reply.Bulk(one.Member)
             : Reply.Null;
     }
@@ -192,9 +221,7 @@ internal static class SortedSetCommands
             : args is [_, var text] ? text.ToCount()
             : 1;
         var taken = Take(context, context.SortedSet(args[0]).Stored, isLowest, count);
-        return args.Length == 2
-            ? context.Members(taken.Length, taken, withScores: true)
-            : Reply.Array([.. taken.SelectMany(Pair)]);
+        return args.Length == 2 ? context.Members(taken, withScores: true) : Reply.Array([.. taken.SelectMany(Pair)]);
     }
 
     private static Reply PopOrBlock(Context context, ReadOnlySpan<Bytes> args, bool isLowest) =>

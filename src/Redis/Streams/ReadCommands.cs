@@ -173,6 +173,7 @@ internal static class ReadCommands
     {
         var (start, progress) = (stream.Through(group.LastDeliveredId), new GroupProgress(stream));
         var end = start + Math.Min(request.Count, stream.Length - start);
+        context.Spend(3L * (end - start));
         var reply = context.Entries(stream, start, end);
         foreach (var entry in stream.Entries(start, end))
         {

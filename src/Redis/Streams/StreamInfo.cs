@@ -133,6 +133,7 @@ internal sealed class StreamInfo(Context context, StreamView stream)
                 Reply.Integer(pending.DeliveryTime),
                 Reply.Integer(pending.Deliveries),
             ]);
-        return [("pel-count", Reply.Integer(total)), ("pending", context.Array(Math.Min(count, total), entries))];
+        context.Expect(Math.Min(count, total));
+        return [("pel-count", Reply.Integer(total)), ("pending", Reply.Array([.. entries]))];
     }
 }

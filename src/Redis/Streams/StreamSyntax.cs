@@ -1,4 +1,5 @@
 using Failover.Core.Store.Streams;
+using Failover.Core.Store.Trees;
 using Failover.Redis.Commands;
 
 namespace Failover.Redis.Streams;
@@ -37,15 +38,16 @@ internal static class StreamSyntax
             : new StreamId(isEnd ? id.Value - 1 : id.Value + 1);
     }
 
-    public static Reply ToReply(this StreamId id) => Reply.Bulk($"{id}");
+    public static Reply ToReply(this StreamId id) =>
+        Reply.Bulk(id.Format(stackalloc byte[StreamId.MaxTextLength]).ToArray());
 
     public static Reply ToReply(this StreamEntry entry) =>
         Reply.Array(entry.Id.ToReply(), Reply.Array([.. entry.Fields.Select(Reply.Bulk)]));
 
     public static Reply Entries(this Context context, StreamView stream, int start, int end, bool reverse = false)
     {
-        context.Spend(3L * (end - start));
-        return context.Array(end - start, stream.Entries(start, end, reverse).Select(ToReply));
+        context.Spend((end - start) / 4);
+        return context.Aggregate('*', stream.Records, (start, end, reverse), WriteEntry);
     }
 
     public static ConsumerGroup GroupOrFail(this StreamView stream, Bytes key, Bytes name, string where = "") =>
@@ -59,4 +61,14 @@ internal static class StreamSyntax
 
     public static ErrorReplyException BadSubcommand(Bytes name, string command) =>
         new($"ERR unknown subcommand or wrong number of arguments for '{name}'. Try {command} HELP.");
+
+    private static void WriteEntry(ReplyWriter to, ReadOnlySpan<byte> record)
+    {
+        var fields = StreamEntry.Split(record, out var id);
+        to.Aggregate('*', 2);
+        to.Bulk(id.Format(stackalloc byte[StreamId.MaxTextLength]));
+        to.Aggregate('*', Leaves.Count(fields));
+        for (var at = 0; at < fields.Length; )
+            to.Bulk(Leaves.Read(fields, ref at));
+    }
 }

@@ -1,4 +1,4 @@
-using System.Numerics;
+using System.Numerics.Tensors;
 using Failover.Redis.Commands;
 
 namespace Failover.Redis.Strings;
@@ -23,6 +23,13 @@ internal static class BitCommands
     public static int BitAt(ReadOnlySpan<byte> bytes, long bit) =>
         bit >> 3 < bytes.Length ? (bytes[(int)(bit >> 3)] >> (7 - (int)(bit & 7))) & 1 : 0;
 
+    /// <summary>The bytes of a string that hold these bits. Those beyond its end are left out.</summary>
+    public static ReadOnlySpan<byte> BytesAt(in Value text, long offset, int bits)
+    {
+        var (first, end) = (offset >> 3, Math.Min(((offset + bits - 1) >> 3) + 1, text.Size));
+        return first < end ? text.Slice((int)first, (int)(end - first)).Span : [];
+    }
+
     /// <param name="unit">The bits that one step of the offset stands for.</param>
     public static long ToOffset(ReadOnlySpan<byte> text, int unit = 1) =>
         ArgumentParser.TryNumber(text) is >= 0 and var steps && steps <= uint.MaxValue / unit
@@ -35,26 +42,23 @@ internal static class BitCommands
         var (first, last) = (offset >> 3, (offset + bits - 1) >> 3);
         if (last >= context.Limits.ValueBytes)
             throw new ErrorReplyException("ERR string exceeds maximum allowed size (failover.limits.value)");
-        var current = StringCommands.Get(context, key).GetValueOrDefault().Span;
+        var current = BytesAt(StringCommands.Get(context, key), offset, bits);
         var part = new byte[last - first + 1];
         for (var i = 0; i < part.Length * 8; i++)
         {
             var index = (first << 3) + i - offset;
-            var bit =
-                index >= 0 && index < bits
-                    ? (int)(number >> (bits - 1 - (int)index)) & 1
-                    : BitAt(current, offset + index);
+            var bit = index >= 0 && index < bits ? (int)(number >> (bits - 1 - (int)index)) & 1 : BitAt(current, i);
             part[i >> 3] |= (byte)(bit << (7 - (i & 7)));
         }
 
-        if (last >= current.Length || !current.Slice((int)first, part.Length).SequenceEqual(part))
+        if (!current.SequenceEqual(part))
             StringCommands.Overwrite(context, key, (int)first, new Bytes(part), "setbit");
     }
 
     private static Reply GetBit(Context context, ReadOnlySpan<Bytes> args)
     {
         var offset = ToOffset(args[1].Span);
-        return Reply.Integer(BitAt(StringCommands.Get(context, args[0]).GetValueOrDefault().Span, offset));
+        return Reply.Integer(BitAt(BytesAt(StringCommands.Get(context, args[0]), offset, 1), offset & 7));
     }
 
     private static Reply SetBit(Context context, ReadOnlySpan<Bytes> args)
@@ -69,39 +73,46 @@ internal static class BitCommands
 
     private static Reply Count(Context context, ReadOnlySpan<Bytes> args)
     {
-        if (StringCommands.Get(context, args[0]) is not { } value)
+        if (StringCommands.Get(context, args[0]) is not { Exists: true } value)
             return Reply.Integer(0);
         if (args.Length is 2 or > 4)
             throw Errors.Syntax;
         if (args.Length > 2 && (args[1].ToNumber(), args[2].ToNumber()) is (< 0, < 0) and var (from, to) && from > to)
             return Reply.Integer(0);
-        var (bit, end) = Range(args[1..], value.Length);
-        var bytes = value.Span;
-        var count = 0L;
-        while (bit < end)
-        {
-            var isWholeByte = (bit & 7) == 0 && end - bit >= 8;
-            count += isWholeByte ? BitOperations.PopCount(bytes[(int)(bit >> 3)]) : BitAt(bytes, bit);
-            bit += isWholeByte ? 8 : 1;
-        }
-
-        return Reply.Integer(count);
+        var (start, end) = Range(args[1..], (int)value.Size);
+        if (start == end)
+            return Reply.Integer(0);
+        var (first, last) = ((int)(start >> 3), (int)((end - 1) >> 3));
+        context.Spend((last - first) >> 11);
+        var count = value.Chunks(first, last + 1).Sum(chunk => TensorPrimitives.PopCount(chunk.Span));
+        var before = value.Slice(first, 1).Span[0] >> (8 - (int)(start & 7));
+        var after = value.Slice(last, 1).Span[0] & (0x7F >> (int)((end - 1) & 7));
+        return Reply.Integer(count - int.PopCount(before) - int.PopCount(after));
     }
 
     private static Reply Position(Context context, ReadOnlySpan<Bytes> args)
     {
         if (args[1].ToNumber() is not ((0 or 1) and var wanted))
             throw new ErrorReplyException("ERR The bit argument must be 1 or 0.");
-        if (StringCommands.Get(context, args[0]) is not { } value)
+        if (StringCommands.Get(context, args[0]) is not { Exists: true } value)
             return Reply.Integer(-wanted);
-        var (start, end) = args.Length <= 5 ? Range(args[2..], value.Length) : throw Errors.Syntax;
-        var bytes = value.Span;
-        for (var bit = start; bit < end; bit++)
+        var (start, end) = args.Length <= 5 ? Range(args[2..], (int)value.Size) : throw Errors.Syntax;
+        context.Spend((end - start) >> 16);
+        var (offset, other) = (start & ~7, (byte)(wanted == 0 ? 0xFF : 0));
+        foreach (var chunk in value.Chunks((int)(start >> 3), (int)((end + 7) >> 3)))
         {
-            if ((bit & 7) == 0 && bytes[(int)(bit >> 3)] == (wanted == 0 ? 0xFF : 0))
-                bit += 7;
-            else if (BitAt(bytes, bit) == wanted)
-                return Reply.Integer(bit);
+            var bytes = chunk.Span;
+            for (var at = 0; bytes[at..].IndexOfAnyExcept(other) is >= 0 and var skipped; at++)
+            {
+                at += skipped;
+                for (var bit = Math.Max(8L * at, start - offset); bit < Math.Min(8L * (at + 1), end - offset); bit++)
+                {
+                    if (BitAt(bytes, bit) == wanted)
+                        return Reply.Integer(offset + bit);
+                }
+            }
+
+            offset += 8L * bytes.Length;
         }
 
         // Without an explicit end, the string counts as padded with zeros.
@@ -122,26 +133,29 @@ internal static class BitCommands
     private static Reply Combine(Context context, ReadOnlySpan<Bytes> args)
     {
         var isNot = args[0].Is("NOT"u8);
-        Func<byte, byte, int> combine =
-            args[0].Is("AND"u8) ? (a, b) => a & b
-            : args[0].Is("OR"u8) ? (a, b) => a | b
-            : args[0].Is("XOR"u8) ? (a, b) => a ^ b
-            : isNot ? (_, b) => ~b
+        Action<ReadOnlySpan<byte>, Span<byte>> combine =
+            args[0].Is("AND"u8) ? (source, result) => TensorPrimitives.BitwiseAnd(source, result, result)
+            : args[0].Is("OR"u8) ? (source, result) => TensorPrimitives.BitwiseOr(source, result, result)
+            : args[0].Is("XOR"u8) ? (source, result) => TensorPrimitives.Xor(source, result, result)
+            : isNot ? TensorPrimitives.OnesComplement
             : throw Errors.Syntax;
         if (isNot && args.Length != 3)
             throw new ErrorReplyException("ERR BITOP NOT must be called with a single source key.");
 
-        var sources = Array.ConvertAll(args[2..].ToArray(), key =>
-            StringCommands.Get(context, key).GetValueOrDefault()
-        );
-        var result = new byte[sources.Max(source => source.Length)];
-        context.Spend((long)result.Length * sources.Length >> 7);
-        sources[0].Span.CopyTo(result);
-        foreach (var source in sources.Skip(isNot ? 0 : 1))
+        var sources = Array.ConvertAll(args[2..].ToArray(), key => StringCommands.Get(context, key));
+        var length = sources.Max(source => source.Size);
+        context.Spend(length * sources.Length >> 11);
+        var (result, isAnd) = (new byte[length], args[0].Is("AND"u8));
+        if (isAnd)
+            result.AsSpan(0, (int)sources.Min(source => source.Size)).Fill(0xFF);
+        foreach (var source in sources)
         {
-            var bytes = source.Span;
-            for (var i = 0; i < result.Length; i++)
-                result[i] = (byte)combine(result[i], i < bytes.Length ? bytes[i] : default);
+            var at = 0;
+            foreach (var chunk in source.Chunks(0, (int)source.Size))
+            {
+                combine(chunk.Span, result.AsSpan(at, chunk.Length));
+                at += chunk.Length;
+            }
         }
 
         var target = context.Key(args[1]);

@@ -31,11 +31,12 @@ internal static class BitFields
         private Int128 Min => IsSigned ? -(Int128.One << (Bits - 1)) : 0;
         private Int128 Max => Min + (Int128.One << Bits) - 1;
 
-        public long Read(ReadOnlySpan<byte> bytes)
+        public long Read(in Value text)
         {
+            var bytes = BitCommands.BytesAt(text, Offset, Bits);
             var number = 0L;
             for (var i = 0; i < Bits; i++)
-                number = (number << 1) + BitCommands.BitAt(bytes, Offset + i);
+                number = (number << 1) + BitCommands.BitAt(bytes, (Offset & 7) + i);
             return Wrapped(number);
         }
 
@@ -63,15 +64,16 @@ internal static class BitFields
             throw new ErrorReplyException("ERR BITFIELD_RO only supports the GET subcommand");
         StringCommands.Get(context, args[0]);
 
-        var replies = new Reply[steps.Count];
+        var (replies, written) = (new Reply[steps.Count], default(HashSet<Bytes>));
         foreach (var (i, step) in steps.Index())
         {
-            var before = step.Read(StringCommands.Get(context, args[0]).GetValueOrDefault().Span);
+            var (start, before) = (context.Keys.Save(), step.Read(StringCommands.Get(context, args[0])));
             var after = step.Verb == Verb.Get ? before : step.Result(before);
             // As in Redis, a write that fails still extends the string.
             if (step.Verb != Verb.Get)
                 BitCommands.Write(context, args[0], step.Offset, step.Bits, after ?? before);
-            replies[i] = after is { } written ? Reply.Integer(step.Verb == Verb.Set ? before : written) : Reply.Null;
+            context.Keys.Release(start, ref written);
+            replies[i] = after is { } result ? Reply.Integer(step.Verb == Verb.Set ? before : result) : Reply.Null;
         }
 
         return Reply.Array(replies);

@@ -8,9 +8,9 @@ internal static class StringCommands
 {
     public static readonly CommandSpec[] All =
     [
-        new("GET", 2, Traits.Key, (c, a) => Reply.BulkOrNull(Get(c, a[0]))),
+        new("GET", 2, Traits.Key, (c, a) => ToReply(c, Get(c, a[0]))),
         new("MGET", -2, Traits.Key | Traits.Splits, GetMany),
-        new("STRLEN", 2, Traits.Key, (c, a) => Reply.Integer(Get(c, a[0])?.Length ?? 0)),
+        new("STRLEN", 2, Traits.Key, (c, a) => Reply.Integer(Get(c, a[0]).Size)),
         new("GETRANGE", 4, Traits.Key, GetRange),
         new("SUBSTR", 4, Traits.Key, GetRange),
         new("SETRANGE", 4, Traits.WritesKey, SetRange),
@@ -31,15 +31,26 @@ internal static class StringCommands
         new("INCRBYFLOAT", 3, Traits.WritesKey, AddDecimal),
     ];
 
-    public static Bytes? Get(Context context, Bytes key) =>
-        context.Find(key).Value is { Exists: true } value
-            ? Read(context, value) ?? throw Errors.WrongType
-            : default(Bytes?);
-
-    private static Bytes? Read(Context context, in Value value)
+    /// <returns>The default if the key does not exist.</returns>
+    public static Value Get(Context context, Bytes key)
     {
-        context.Spend(value.Bytes.Length >> 11);
+        var value = context.Find(key).Value;
+        return Read(context, value) is var text && text.Exists == value.Exists ? text : throw Errors.WrongType;
+    }
+
+    private static Value Read(Context context, in Value value)
+    {
+        if (value.Type == DataType.Json)
+            context.Spend(value.Size >> 11);
         return StringType.Read(value);
+    }
+
+    private static Reply ToReply(Context context, in Value text)
+    {
+        if (!text.IsLarge)
+            return text.Exists ? Reply.Bulk(text.Bytes) : Reply.Null;
+        context.Spend(text.Size >> 11);
+        return text.Tree is { } chunks && !context.IsInScript ? Reply.Bulk(chunks) : Reply.Bulk(text.Text);
     }
 
     private static Reply Put(Context context, Bytes key, Bytes value, long deadline = 0, bool isKept = false)
@@ -63,7 +74,7 @@ internal static class StringCommands
     {
         var values = new Reply[keys.Length];
         for (var i = 0; i < keys.Length; i++)
-            values[i] = context.Counted(Reply.BulkOrNull(Read(context, context.Find(keys[i]).Value)));
+            values[i] = context.Counted(ToReply(context, Read(context, context.Find(keys[i]).Value)));
         return Reply.Array(values);
     }
 
@@ -89,7 +100,7 @@ internal static class StringCommands
         }
 
         var deadline = unit == TimeUnit.None ? 0 : context.Deadline(time, unit, "set");
-        var reply = get ? Reply.BulkOrNull(Get(context, args[0])) : Reply.Ok;
+        var reply = get ? ToReply(context, Get(context, args[0])) : Reply.Ok;
         var current = nx || xx || keep ? context.Find(args[0]) : default;
         if (current.Exists ? nx : xx)
             return get ? reply : Reply.Null;
@@ -101,7 +112,7 @@ internal static class StringCommands
     {
         var value = Get(context, args[0]);
         context.Keys.Delete(context.Key(args[0]));
-        return Reply.BulkOrNull(value);
+        return ToReply(context, value);
     }
 
     private static Reply GetAndExpire(Context context, ReadOnlySpan<Bytes> args)
@@ -109,14 +120,14 @@ internal static class StringCommands
         var unit = args.Length == 3 ? Expiry.UnitOf(args[1]) : TimeUnit.None;
         if (unit == TimeUnit.None && !Array.TrueForAll(args[1..].ToArray(), option => option.Is("PERSIST"u8)))
             throw Errors.Syntax;
-        if (Get(context, args[0]) is not { } value)
+        if (Get(context, args[0]) is not { Exists: true } value)
             return Reply.Null;
         var item = context.Find(args[0]);
         if (unit != TimeUnit.None)
             context.Expire(item, context.Deadline(args[2], unit, "getex"));
         else if (args.Length > 1 && item.Deadline != 0)
             context.Expire(item, 0);
-        return Reply.Bulk(value);
+        return ToReply(context, value);
     }
 
     private static Reply SetMany(Context context, ReadOnlySpan<Bytes> pairs)
@@ -146,12 +157,13 @@ internal static class StringCommands
     private static Reply GetRange(Context context, ReadOnlySpan<Bytes> args)
     {
         var (from, to) = (args[1].ToNumber(), args[2].ToNumber());
-        var value = Get(context, args[0]).GetValueOrDefault();
+        var value = Get(context, args[0]);
         if (from < 0 && to < 0 && from > to)
             return Reply.Bulk("");
-        from = Math.Max(from < 0 ? from + value.Length : from, 0);
-        to = Math.Min(Math.Max(to < 0 ? to + value.Length : to, 0), value.Length - 1);
-        return Reply.Bulk(from > to ? default : new Bytes(value.Memory[(int)from..((int)to + 1)]));
+        from = Math.Max(from < 0 ? from + value.Size : from, 0);
+        to = Math.Min(Math.Max(to < 0 ? to + value.Size : to, 0), value.Size - 1);
+        context.Spend(Math.Max(0, to - from) >> 11);
+        return Reply.Bulk(from > to ? default : value.Slice((int)from, (int)(to - from) + 1));
     }
 
     private static Reply SetRange(Context context, ReadOnlySpan<Bytes> args)
@@ -159,7 +171,7 @@ internal static class StringCommands
         var offset = args[1].ToNumber();
         if (offset < 0)
             throw new ErrorReplyException("ERR offset is out of range");
-        var length = Get(context, args[0])?.Length ?? 0;
+        var length = Get(context, args[0]).Size;
         if (args[2].Length == 0)
             return Reply.Integer(length);
         if (offset > context.Limits.ValueBytes - args[2].Length)
@@ -168,17 +180,18 @@ internal static class StringCommands
     }
 
     private static Reply Append(Context context, ReadOnlySpan<Bytes> args) =>
-        Overwrite(context, args[0], Get(context, args[0])?.Length ?? 0, args[1], "append");
+        Overwrite(context, args[0], (int)Get(context, args[0]).Size, args[1], "append");
 
     public static Reply Overwrite(Context context, Bytes key, int offset, Bytes part, string notification)
     {
         var name = context.Key(key);
         // Replicas of older releases cannot edit a JSON string that has an unpaired surrogate.
         if (context.FindQualified(name) is { Exists: true } item && item.Value.Type == DataType.Json)
-            context.Keys.Set(name, new Value(DataType.String, StringType.Read(item.Value)!.Value), item.Deadline);
+            context.Keys.Set(name, StringType.Read(item.Value), item.Deadline);
         var value = context.Keys.Edit(name, DataType.String, StringType.Overwrite, StringType.Offset(offset), part);
         context.Keys.Notify(KeyEvents.String, notification, name);
-        return Reply.Integer(context.Checked(value.Bytes).Length);
+        context.CheckLength(value.Size);
+        return Reply.Integer(value.Size);
     }
 
     private static long Negate(long amount) =>
@@ -186,7 +199,7 @@ internal static class StringCommands
 
     private static Reply Add(Context context, Bytes key, long amount)
     {
-        var sum = ArgumentParser.Add(Get(context, key)?.ToNumber() ?? 0, amount);
+        var sum = ArgumentParser.Add(Get(context, key) is { Exists: true } text ? text.Text.ToNumber() : 0, amount);
         // As released: HTTP shows a counter as a JSON number, but as a string after a transaction or a script.
         context.Keys.Replace(
             context.Key(key),
@@ -198,7 +211,10 @@ internal static class StringCommands
 
     private static Reply AddDecimal(Context context, ReadOnlySpan<Bytes> args)
     {
-        var sum = ArgumentParser.Add(Get(context, args[0])?.ToDecimal() ?? 0, args[1].ToDecimal());
+        var sum = ArgumentParser.Add(
+            Get(context, args[0]) is { Exists: true } text ? text.Text.ToDecimal() : 0,
+            args[1].ToDecimal()
+        );
         context.Keys.Replace(context.Key(args[0]), new Value(DataType.String, sum));
         context.Keys.Notify(KeyEvents.String, "incrbyfloat", context.Key(args[0]));
         return Reply.Bulk(sum);

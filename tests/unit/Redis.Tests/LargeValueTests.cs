@@ -51,6 +51,18 @@ public sealed class LargeValueTests
         Assert.Equal(0, _limits.Memory.UsedBy(MemoryUse.Snapshots));
     }
 
+    [Fact]
+    public void Setting_a_bit_of_a_large_bitmap_copies_only_its_chunk()
+    {
+        const string fill = "redis.call('setbit', KEYS[1], 8 * 2^20 - 1, 1)";
+        var before = GC.GetAllocatedBytesForCurrentThread();
+
+        var keys = Run($"{fill} for i = 0, 699 do redis.call('bitfield', KEYS[1], 'set', 'u1', i * 11983, 1) end");
+
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 32 << 20);
+        Assert.Equal(701, keys.Find("k").Value.Text.Span.ToArray().Sum(bits => int.PopCount(bits)));
+    }
+
     private Keyspace Run(string script)
     {
         var keys = new Keyspace();

@@ -2,10 +2,11 @@ using System.Buffers;
 using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.Json;
+using Failover.Core.Store.Pages;
 
 namespace Failover.Core.Store.Hashes;
 
-/// <summary>Fields in insertion order. A small hash is a sequence of packed fields, a large one a <see cref="FieldTrie"/>.</summary>
+/// <summary>Fields in insertion order. A small hash is a sequence of packed fields, a large one a <see cref="FieldTree"/>.</summary>
 internal sealed class HashType(byte tag) : DataType(tag, "hash", KeyEvents.Hash)
 {
     /// <summary>Arguments: alternating names and values.</summary>
@@ -14,7 +15,7 @@ internal sealed class HashType(byte tag) : DataType(tag, "hash", KeyEvents.Hash)
     /// <summary>Arguments: names.</summary>
     public const byte Remove = 1;
 
-    /// <summary>Arguments: records of a <see cref="FieldTrie"/>.</summary>
+    /// <summary>Arguments: packed fields, each followed by a number that gives its place in the insertion order.</summary>
     public const byte Load = 2;
 
     /// <summary>Argument: a sequence of packed fields.</summary>
@@ -27,62 +28,59 @@ internal sealed class HashType(byte tag) : DataType(tag, "hash", KeyEvents.Hash)
     public static Value? Read(in Value value) =>
         value.Type == Hash ? value
         : !value.Exists ? new Value(Hash, default)
-        : value.Type == Json && value.Bytes.Span is [(byte)'{', ..] && !JsonBytes.IsBinary(value.Bytes)
-            ? Parse(value.Bytes)
+        : value.Type == Json && value.Text is { Span: [(byte)'{', ..] } json && !JsonBytes.IsBinary(json) ? Parse(json)
         : null;
 
     public static int Count(in Value hash)
     {
-        if (hash.Collection is FieldTrie trie)
-            return trie.Count;
+        if (hash.Tree is not null)
+            return new FieldTree(hash).Count;
         var count = 0;
-        for (var reader = new PackedReader(hash.Bytes.Memory); !reader.IsAtEnd; count++)
-            Field.Read(ref reader);
+        var fields = hash.Bytes.Span;
+        for (var at = 0; at < fields.Length; at = Field.End(fields, at))
+            count++;
         return count;
     }
 
+    /// <summary>Reads the packed fields in place, in insertion order. Each is valid only during its call.</summary>
+    public static void ForEach<TState>(in Value hash, TState state, Action<TState, ReadOnlySpan<byte>> visit)
+    {
+        if (hash.Tree is not null)
+            new FieldTree(hash).ForEach(state, visit);
+        var fields = hash.Bytes.Span;
+        for (var at = 0; at < fields.Length; at = Field.End(fields, at))
+            visit(state, fields[at..]);
+    }
+
     public static Field? Find(in Value hash, Bytes name) =>
-        hash.Collection is FieldTrie trie ? trie.Find(name) : Locate(hash.Bytes, name, out _, out _);
+        hash.Tree is not null ? new FieldTree(hash).Find(name) : Locate(hash.Bytes, name, out _, out _);
 
     public static IEnumerable<Field> Fields(in Value hash)
     {
-        if (hash.Collection is FieldTrie trie)
-            return trie.InOrder();
+        if (hash.Tree is not null)
+            return new FieldTree(hash).InOrder();
         var fields = new List<Field>();
         for (var reader = new PackedReader(hash.Bytes.Memory); !reader.IsAtEnd; )
             fields.Add(Field.Read(ref reader));
         return fields;
     }
 
-    public override Value Edit(in Value before, byte operation, ReadOnlySpan<Bytes> arguments)
+    public override Value Edit(in Value before, byte operation, ReadOnlySpan<Bytes> arguments, PageSpace? space = null)
     {
         var hash = Read(before) ?? throw new InvalidDataException("hash edit applied to a value of another type");
-        hash = hash with { Collection = (hash.Collection as FieldTrie)?.Fork() };
-        switch (operation)
+        hash = operation switch
         {
-            case Set when arguments.Length % 2 == 0:
-                for (var i = 0; i < arguments.Length; i += 2)
-                    hash = With(hash, arguments[i], new Field(arguments[i], arguments[i + 1]), ownsBytes: i > 0);
-                break;
-            case Remove:
-                foreach (var name in arguments)
-                    hash = With(hash, name, null);
-                break;
-            case Merge when arguments is [var packed]:
-                foreach (var field in Fields(new Value(this, packed)))
-                    hash = With(hash, field.Name, field);
-                break;
-            case Load:
-                var trie = hash.Collection as FieldTrie ?? new FieldTrie();
-                foreach (var record in arguments)
-                    trie.Load(record);
-                return new Value(this, default, trie);
-            default:
-                return base.Edit(before, operation, arguments);
-        }
-
+            Set when arguments.Length % 2 == 0 => With(hash, Pairs(arguments), space),
+            Remove => Without(hash, arguments, space),
+            Merge when arguments is [var packed] => With(hash, [.. Fields(new Value(this, packed))], space),
+            Load => (hash.Tree is null ? FieldTree.Empty : new FieldTree(hash)).Load(arguments, space),
+            _ => base.Edit(before, operation, arguments, space),
+        };
         return hash.Size == 0 ? default : hash;
     }
+
+    public override IEnumerable<(byte Operation, Bytes[] Arguments)> Rebuild(Value value) =>
+        new FieldTree(value).Slices(SliceBytes).Select(fields => (Load, fields));
 
     public override Bytes ToJson(in Value value) => ToJson(Fields(value));
 
@@ -142,23 +140,21 @@ internal sealed class HashType(byte tag) : DataType(tag, "hash", KeyEvents.Hash)
     {
         try
         {
-            var hash = new Value(Hash, default);
+            List<Field> fields = [];
             using var document = JsonDocument.Parse(json.Memory);
             foreach (var member in document.RootElement.EnumerateObject())
             {
                 var name = new Bytes(member.Name);
                 var text = new Bytes(JsonMarshal.GetRawUtf8Value(member.Value).ToArray());
                 var raw = JsonBytes.FromJson(text);
-                hash = With(
-                    hash,
-                    name,
+                fields.Add(
                     JsonBytes.ToJson(raw) == text
                         ? new Field(name, new Bytes(raw))
                         : new Field(name, text, IsJson: true)
                 );
             }
 
-            return hash;
+            return With(new Value(Hash, default), CollectionsMarshal.AsSpan(fields), space: null);
         }
         catch (Exception malformed) when (malformed is JsonException or InvalidOperationException)
         {
@@ -167,42 +163,59 @@ internal sealed class HashType(byte tag) : DataType(tag, "hash", KeyEvents.Hash)
         }
     }
 
-    /// <param name="hash">If it has a trie, the caller owns it.</param>
-    /// <param name="field">Null removes it.</param>
-    /// <param name="ownsBytes">The packed fields are the result of an earlier call, and nothing else refers to them.</param>
-    private static Value With(Value hash, Bytes name, Field? field, bool ownsBytes = false)
+    private static Field[] Pairs(ReadOnlySpan<Bytes> arguments)
     {
-        if (hash.Collection is not FieldTrie trie)
+        var fields = new Field[arguments.Length / 2];
+        for (var i = 0; i < fields.Length; i++)
+            fields[i] = new Field(arguments[2 * i], arguments[(2 * i) + 1]);
+        return fields;
+    }
+
+    private static Value With(Value hash, ReadOnlySpan<Field> fields, PageSpace? space)
+    {
+        if (hash.Tree is not null)
+            return new FieldTree(hash).Set(fields, space);
+        for (var i = 0; i < fields.Length; i++)
         {
-            Locate(hash.Bytes, name, out var start, out var end);
-            var length = hash.Bytes.Length - (end - start) + (field?.Size ?? 0);
-            if (ownsBytes && length == hash.Bytes.Length)
-            {
-                var writer = new PackedWriter(MemoryMarshal.AsMemory(hash.Bytes.Memory).Span[start..]);
-                field?.WriteTo(ref writer);
-                return hash;
-            }
-
-            if (length <= MaxPackedBytes)
-            {
-                var packed = new byte[length];
-                var writer = new PackedWriter(packed);
-                writer.Add(hash.Bytes.Span[..start]);
-                field?.WriteTo(ref writer);
-                writer.Add(hash.Bytes.Span[end..]);
-                return new Value(Hash, new Bytes(packed));
-            }
-
-            trie = new FieldTrie();
-            foreach (var other in Fields(hash))
-                trie.Set(other);
+            if (Repack(hash.Bytes, fields[i].Name, fields[i], ownsBytes: i > 0) is not { } packed)
+                return FieldTree.Empty.Set([.. Fields(hash), .. fields[i..]], space);
+            hash = new Value(Hash, packed);
         }
 
-        if (field is { } set)
-            trie.Set(set);
-        else
-            trie.Remove(name);
-        return new Value(Hash, default, trie);
+        return hash;
+    }
+
+    private static Value Without(Value hash, ReadOnlySpan<Bytes> names, PageSpace? space)
+    {
+        if (hash.Tree is not null)
+            return new FieldTree(hash).Remove(names, space);
+        foreach (var name in names)
+            hash = new Value(Hash, Repack(hash.Bytes, name, field: null, ownsBytes: false) ?? hash.Bytes);
+        return hash;
+    }
+
+    /// <param name="field">Null removes it.</param>
+    /// <param name="ownsBytes">The packed fields are the result of an earlier call, and nothing else refers to them.</param>
+    /// <returns>Null if the hash would grow too large to stay packed.</returns>
+    private static Bytes? Repack(Bytes fields, Bytes name, Field? field, bool ownsBytes)
+    {
+        Locate(fields, name, out var start, out var end);
+        var length = fields.Length - (end - start) + (field?.Size ?? 0);
+        if (ownsBytes && length == fields.Length)
+        {
+            var inPlace = new PackedWriter(MemoryMarshal.AsMemory(fields.Memory).Span[start..]);
+            field?.WriteTo(ref inPlace);
+            return fields;
+        }
+
+        if (length > MaxPackedBytes && field is not null)
+            return default(Bytes?);
+        var packed = new byte[length];
+        var writer = new PackedWriter(packed);
+        writer.Add(fields.Span[..start]);
+        field?.WriteTo(ref writer);
+        writer.Add(fields.Span[end..]);
+        return new Bytes(packed);
     }
 
     /// <summary>The range of a packed field; an empty one at the end if it is missing.</summary>

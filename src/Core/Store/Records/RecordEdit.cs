@@ -1,3 +1,5 @@
+using Failover.Core.Store.Trees;
+
 namespace Failover.Core.Store.Records;
 
 /// <summary>Collects changes to a sequence in any order, and encodes them for <see cref="Splicer"/>.</summary>

@@ -1,8 +1,10 @@
+using Failover.Core.Store.Trees;
+
 namespace Failover.Core.Store.Records;
 
 /// <summary>
-/// Reads the value of a <see cref="RecordType"/>: a sequence of byte strings, by index or, if it is sorted, by content. Both take
-/// logarithmic time. A small value is a single leaf, and a large one a <see cref="RecordTree"/>.
+/// Reads a collection: a sequence of byte strings, by index or, if it is sorted, by content. Both take logarithmic time. A small value
+/// is a single leaf, and a large one a <see cref="RecordTree"/>.
 /// </summary>
 internal readonly struct RecordSequence
 {
@@ -12,10 +14,8 @@ internal readonly struct RecordSequence
     /// <param name="value">An absent value is an empty sequence.</param>
     public RecordSequence(in Value value)
     {
-        (_leaf, _tree) = (value.Bytes.Memory, value.Collection as RecordTree);
-        Count = _tree?.Root.Count ?? 0;
-        for (var reader = new PackedReader(_leaf); !reader.IsAtEnd; Count++)
-            reader.ReadText();
+        (_leaf, _tree) = (value.Bytes.Memory, value.Tree);
+        Count = _tree?.Count ?? Leaves.Count(_leaf.Span);
     }
 
     public int Count { get; }
@@ -26,10 +26,10 @@ internal readonly struct RecordSequence
     {
         get
         {
-            var reader = new PackedReader(LeafAt(index, out var first));
-            for (; first < index; first++)
-                reader.ReadText();
-            return reader.ReadText();
+            var leaf = LeafAt(index, out var first, out _);
+            var at = Leaves.Skip(leaf.Span, 0, index - first);
+            var length = Leaves.Read(leaf.Span, ref at).Length;
+            return Lend(leaf.Slice(at - length, length));
         }
     }
 
@@ -37,8 +37,47 @@ internal readonly struct RecordSequence
     public IEnumerable<Bytes> Range(int start, int end, bool reverse = false) =>
         reverse ? Backward(this, start, end) : Forward(this, start, end);
 
+    /// <summary>Like <see cref="Range"/>, but reads the records in place. Each is valid only during its call.</summary>
+    public void ForEach<TState>(
+        int start,
+        int end,
+        bool reverse,
+        TState state,
+        Action<TState, ReadOnlySpan<byte>> visit
+    )
+    {
+        var offsets = reverse ? new List<int>() : null;
+        while (start < end)
+        {
+            var leaf = LeafAt(reverse ? end - 1 : start, out var first, out var count).Span;
+            var (from, to) = (Math.Max(start, first), Math.Min(end, first + count));
+            var at = Leaves.Skip(leaf, 0, from - first);
+            if (offsets is null)
+            {
+                for (; start < to; start++)
+                    visit(state, Leaves.Read(leaf, ref at));
+                continue;
+            }
+
+            for (offsets.Clear(); offsets.Count < to - from; at = Leaves.Skip(leaf, at, 1))
+                offsets.Add(at);
+            for (; end > from; end--)
+                visit(state, Leaves.First(leaf[offsets[end - 1 - from]..]));
+        }
+
+        _tree?.Pin?.ThrowIfDisposed();
+    }
+
+    /// <summary>An upper bound of the packed length of a range, which is off by less than two leaves.</summary>
+    public long BytesAround(int start, int end) => start >= end ? 0 : _tree?.BytesAround(start, end) ?? _leaf.Length;
+
     /// <summary>In a sorted sequence, the number of records that are smaller than the key.</summary>
-    public int LowerBound(ReadOnlySpan<byte> key) => Seek(key, out _);
+    public int LowerBound(ReadOnlySpan<byte> key)
+    {
+        var index = Seek(key, out _);
+        _tree?.Pin?.ThrowIfDisposed();
+        return index;
+    }
 
     /// <summary>In a sorted sequence, the index after the last record that starts with the prefix.</summary>
     public int UpperBound(ReadOnlySpan<byte> prefix)
@@ -53,32 +92,68 @@ internal readonly struct RecordSequence
     /// <summary>In a sorted sequence, the first record that starts with the prefix.</summary>
     public Bytes? Find(ReadOnlySpan<byte> prefix, out int index)
     {
-        index = Seek(prefix, out var found);
-        found ??= index < Count ? this[index] : default(Bytes?);
+        index = Seek(prefix, out var inLeaf);
+        var found =
+            inLeaf is { } slice ? Lend(slice)
+            : index < Count ? this[index]
+            : default(Bytes?);
+        _tree?.Pin?.ThrowIfDisposed();
         return found is { } record && record.Span.StartsWith(prefix) ? found : null;
     }
 
+    /// <summary>Splices that build the sequence from an empty one, each of a few leaves.</summary>
+    public IEnumerable<Bytes> Slices(int sliceBytes)
+    {
+        var (records, splice) = (new PackedBuffer(), new PackedBuffer());
+        for (var (start, end) = (0, 0); end < Count; )
+        {
+            records.Add(LeafAt(end, out _, out var count).Span);
+            end += count;
+            if (records.Length < sliceBytes && end < Count)
+                continue;
+            _tree?.Pin?.ThrowIfDisposed();
+            Splicer.Write(splice, start, removed: 0, new Bytes(records.Written));
+            yield return splice.Take();
+            (start, records.Length) = (end, 0);
+        }
+    }
+
     /// <param name="found">The record at the result, unless that is in the next leaf.</param>
-    private int Seek(ReadOnlySpan<byte> key, out Bytes? found)
+    private int Seek(ReadOnlySpan<byte> key, out ReadOnlyMemory<byte>? found)
     {
         var index = 0;
-        for (var reader = new PackedReader(_tree?.LeafFor(key, out index) ?? _leaf); !reader.IsAtEnd; index++)
+        var leaf = _tree is null ? _leaf : _tree.LeafFor(key, out index).Memory;
+        var records = leaf.Span;
+        var prefix = TreeNode.PrefixOf(key);
+        var (at, skipped) = Leaves.SkipBelow(records, prefix);
+        for (index += skipped; at < records.Length; index++)
         {
-            var record = reader.ReadText();
-            if (record.Span.SequenceCompareTo(key) < 0)
+            var record = Leaves.Read(records, ref at);
+            var start = TreeNode.PrefixOf(record);
+            if (start < prefix || (start == prefix && record.SequenceCompareTo(key) < 0))
                 continue;
-            found = record;
+            found = leaf.Slice(at - record.Length, record.Length);
             return index;
         }
 
-        found = null;
+        found = default;
         return index;
     }
 
-    private ReadOnlyMemory<byte> LeafAt(int index, out int first)
+    private Bytes Lend(ReadOnlyMemory<byte> part) => _tree?.Lend(part) ?? new(part);
+
+    private ReadOnlyMemory<byte> LeafAt(int index, out int first, out int count)
     {
-        first = 0;
-        return _tree?.LeafAt(index, out first) ?? _leaf;
+        if (_tree is null)
+        {
+            ArgumentOutOfRangeException.ThrowIfGreaterThanOrEqual((uint)index, (uint)Count);
+            (first, count) = (0, Count);
+            return _leaf;
+        }
+
+        ref readonly var leaf = ref _tree.LeafAt(index, out first);
+        count = leaf.Count;
+        return leaf.Memory;
     }
 
     private static IEnumerable<Bytes> Forward(RecordSequence records, int start, int end)
@@ -103,9 +178,8 @@ internal readonly struct RecordSequence
     /// <returns>The index of its first record.</returns>
     private int Unpack(int index, int end, List<Bytes> leaf)
     {
-        ArgumentOutOfRangeException.ThrowIfGreaterThanOrEqual((uint)index, (uint)Count);
         leaf.Clear();
-        var reader = new PackedReader(LeafAt(index, out var first));
+        var reader = new PackedReader(Lend(LeafAt(index, out var first, out _)).Memory);
         while (!reader.IsAtEnd && first + leaf.Count < end)
             leaf.Add(reader.ReadText());
         return first;

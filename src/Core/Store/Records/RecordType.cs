@@ -1,6 +1,8 @@
 using System.Buffers;
 using System.Runtime.InteropServices;
 using System.Text.Json;
+using Failover.Core.Store.Pages;
+using Failover.Core.Store.Trees;
 
 namespace Failover.Core.Store.Records;
 
@@ -13,18 +15,26 @@ internal abstract class RecordType(byte tag, string name, KeyEvents events) : Da
     /// <summary>Arguments: records from <see cref="Parse"/>.</summary>
     public const byte Import = 1;
 
-    public sealed override Value Edit(in Value before, byte operation, ReadOnlySpan<Bytes> arguments)
+    public sealed override Value Edit(
+        in Value before,
+        byte operation,
+        ReadOnlySpan<Bytes> arguments,
+        PageSpace? space = null
+    )
     {
         if (before.Exists && before.Type != this)
             throw new InvalidDataException($"{Name} edit applied to a value of another type");
         if (operation == Splice && arguments is [var splices])
-            return Splicer.Apply(this, before, splices);
+            return Splicer.Apply(before with { Type = this }, splices, space, RecordTree.MaxLeafBytes);
         if (operation != Import)
-            return base.Edit(before, operation, arguments);
+            return base.Edit(before, operation, arguments, space);
         var edit = new RecordEdit(new RecordSequence(before));
         Merge(edit, arguments.ToArray());
-        return Splicer.Apply(this, before, edit.Encode());
+        return Edit(before, Splice, [edit.Encode()], space);
     }
+
+    public sealed override IEnumerable<(byte Operation, Bytes[] Arguments)> Rebuild(Value value) =>
+        new RecordSequence(value).Slices(SliceBytes).Select(splice => (Splice, new[] { splice }));
 
     public sealed override Bytes ToJson(in Value value)
     {

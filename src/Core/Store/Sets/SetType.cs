@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Text.Json;
 using Failover.Core.Store.Records;
+using Failover.Core.Store.Trees;
 
 namespace Failover.Core.Store.Sets;
 
@@ -10,7 +11,25 @@ internal sealed class SetType(byte tag) : RecordType(tag, "set", KeyEvents.Set)
     /// <summary>Redis lists a small set of integers in numeric order, and applications rely on that.</summary>
     private const int MaxOrderedMembers = 512;
 
+    /// <summary>Integers come first. The prefix decides most other comparisons.</summary>
+    private readonly record struct SortKey(long Number, ulong Prefix, Bytes Member) : IComparable<SortKey>
+    {
+        public static SortKey Of(Bytes member) =>
+            new(
+                long.TryParse(member.Span, out var number) ? number : long.MaxValue,
+                TreeNode.PrefixOf(member.Span),
+                member
+            );
+
+        public int CompareTo(SortKey other) =>
+            Number != other.Number ? Number.CompareTo(other.Number)
+            : Prefix != other.Prefix ? Prefix.CompareTo(other.Prefix)
+            : Member.CompareTo(other.Member);
+    }
+
     public static Bytes MemberOf(Bytes record) => new(record.Memory[sizeof(uint)..]);
+
+    public static ReadOnlySpan<byte> MemberOf(ReadOnlySpan<byte> record) => record[sizeof(uint)..];
 
     public static Bytes RecordOf(Bytes member)
     {
@@ -28,7 +47,11 @@ internal sealed class SetType(byte tag) : RecordType(tag, "set", KeyEvents.Set)
     public static int Add(RecordEdit edit, IEnumerable<Bytes> members)
     {
         var added = 0;
-        foreach (var record in members.Distinct().Select(RecordOf))
+        foreach (
+            var record in (members is IReadOnlyCollection<Bytes> { Count: 1 } ? members : members.Distinct()).Select(
+                RecordOf
+            )
+        )
         {
             if (Contains(edit.Before, record, out var index))
                 continue;
@@ -39,13 +62,19 @@ internal sealed class SetType(byte tag) : RecordType(tag, "set", KeyEvents.Set)
         return added;
     }
 
-    public static IEnumerable<Bytes> Members(RecordSequence set) =>
-        set.Count > MaxOrderedMembers
-            ? set.All.Select(MemberOf)
-            : set
-                .All.Select(MemberOf)
-                .OrderBy(member => long.TryParse(member.Span, out var number) ? number : long.MaxValue)
-                .ThenBy(member => member);
+    /// <summary>Whether a reply may have the members in any order. A set whose first member is text is no set of integers.</summary>
+    public static bool IsUnordered(RecordSequence set) =>
+        set.Count is 0 or > MaxOrderedMembers || !long.TryParse(MemberOf(set[0]).Span, out _);
+
+    public static IEnumerable<Bytes> Members(RecordSequence set)
+    {
+        if (set.Count > MaxOrderedMembers)
+            return set.All.Select(MemberOf);
+        Bytes[] members = [.. set.All.Select(MemberOf)];
+        var order = Array.ConvertAll(members, SortKey.Of);
+        order.AsSpan().Sort(members.AsSpan());
+        return members;
+    }
 
     protected override IEnumerable<Bytes> Exported(RecordSequence records) => Members(records);
 

@@ -23,14 +23,15 @@ internal readonly struct ScoredSet(RecordSequence records)
     public RecordSequence Records => records;
     public int Count => records.Count / 2;
 
-    public static Scored Read(Bytes record)
+    public static Scored Read(Bytes record) =>
+        new(new Bytes(record.Memory[(ScoreAt(record.Span) + sizeof(long))..]), ScoreIn(record.Span));
+
+    public static ReadOnlySpan<byte> MemberIn(ReadOnlySpan<byte> record) => record[(ScoreAt(record) + sizeof(long))..];
+
+    public static double ScoreIn(ReadOnlySpan<byte> record)
     {
-        var scored = record.Memory[(record.Span[0] == ByScore ? 1 : HashEnd)..];
-        var bits = BinaryPrimitives.ReadInt64BigEndian(scored.Span);
-        return new(
-            new Bytes(scored[sizeof(long)..]),
-            BitConverter.Int64BitsToDouble(bits < 0 ? bits & long.MaxValue : ~bits)
-        );
+        var bits = BinaryPrimitives.ReadInt64BigEndian(record[ScoreAt(record)..]);
+        return BitConverter.Int64BitsToDouble(bits < 0 ? bits & long.MaxValue : ~bits);
     }
 
     public static Bytes ScoreRecord(Scored scored) => Encode(ByScore, scored);
@@ -77,6 +78,8 @@ internal readonly struct ScoredSet(RecordSequence records)
         foreach (var scored in Range(start, end))
             edit.Remove(records.LowerBound(Encode(ByMember, scored).Span));
     }
+
+    private static int ScoreAt(ReadOnlySpan<byte> record) => record[0] == ByScore ? 1 : HashEnd;
 
     /// <summary>Scores are stored so that their bytes sort like the numbers. Adding zero turns -0 into 0.</summary>
     private static Bytes Encode(byte half, Scored scored)

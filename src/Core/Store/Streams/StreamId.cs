@@ -1,5 +1,7 @@
 using System.Buffers.Binary;
 using System.Globalization;
+using System.Text;
+using System.Text.Unicode;
 
 namespace Failover.Core.Store.Streams;
 
@@ -7,6 +9,7 @@ namespace Failover.Core.Store.Streams;
 internal readonly record struct StreamId(UInt128 Value)
 {
     public const int Size = 16;
+    public const int MaxTextLength = 41;
 
     public static readonly StreamId Max = new(UInt128.MaxValue);
 
@@ -44,7 +47,14 @@ internal readonly record struct StreamId(UInt128 Value)
             ulong.TryParse(digits, NumberStyles.AllowLeadingSign | NumberStyles.AllowLeadingWhite, null, out number);
     }
 
-    public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{Milliseconds}-{(ulong)Value}");
+    /// <returns>The part of the buffer that it has filled.</returns>
+    public Span<byte> Format(Span<byte> buffer)
+    {
+        Utf8.TryWrite(buffer, CultureInfo.InvariantCulture, $"{Milliseconds}-{(ulong)Value}", out var length);
+        return buffer[..length];
+    }
+
+    public override string ToString() => Encoding.ASCII.GetString(Format(stackalloc byte[MaxTextLength]));
 
     public static bool operator <(StreamId left, StreamId right) => left.Value < right.Value;
 

@@ -64,6 +64,13 @@ internal sealed record StreamEntry(StreamId Id, IReadOnlyList<Bytes> Fields) : I
 {
     public Bytes Key => StreamRecords.Key(StreamSection.Entries, [], Id);
 
+    /// <returns>The packed fields of an entry's record.</returns>
+    public static ReadOnlySpan<byte> Split(ReadOnlySpan<byte> record, out StreamId id)
+    {
+        id = StreamId.Decode(record[1..]);
+        return record[(1 + StreamId.Size)..];
+    }
+
     public static StreamEntry Read(Bytes record)
     {
         var reader = StreamRecords.Open(record);

@@ -8,6 +8,7 @@ internal sealed class ChangeRecorder : IChangeSink
     private readonly Replica _replica;
     private readonly List<(long Sequence, Dictionary<string, (ChangeKind Kind, Item Item)> Changes)> _entries = [];
     private Dictionary<string, (ChangeKind Kind, Item Item)> _open = [];
+    private readonly List<Item> _retained = [];
 
     /// <summary>The keys that exist according to the reports.</summary>
     private HashSet<Bytes> _keys = [];
@@ -21,9 +22,11 @@ internal sealed class ChangeRecorder : IChangeSink
 
     public void Changed(ChangeKind kind, in Item item)
     {
-        _open[$"{item.Key}"] = (kind, item);
+        var retained = item.Retain();
+        _retained.Add(retained);
+        _open[$"{item.Key}"] = (kind, retained);
         if (kind == ChangeKind.Written)
-            _keys.Add(item.Key);
+            _keys.Add(retained.Key);
         else if (!_keys.Remove(item.Key))
             throw Broken($"{item.Key} is {kind}, but did not exist");
     }
@@ -38,7 +41,10 @@ internal sealed class ChangeRecorder : IChangeSink
     }
 
     public void Reset(Position at) =>
-        (_sequence, _keys) = (at.Sequence, [.. _replica.Entries.Items.Select(item => item.Key)]);
+        (_sequence, _keys) = (
+            at.Sequence,
+            [.. _replica.Entries.Items.Select(item => new Bytes(item.Key.Span.ToArray()))]
+        );
 
     public void Compare(Reference reference)
     {
@@ -66,6 +72,9 @@ internal sealed class ChangeRecorder : IChangeSink
             throw Broken($"reported through {_sequence}, committed through {_replica.Commit}");
 
         _entries.Clear();
+        // Later edits are then in place, whenever the garbage collector runs.
+        _retained.ForEach(item => item.Value.Tree?.Pin?.Dispose());
+        _retained.Clear();
     }
 
     private static Violation Broken(string what) => new("the change feed follows the log", what);

@@ -55,6 +55,7 @@ internal sealed class ReplicaHost : IReplicaHost
                     world.Scenario.RetainedEntries == 16
                         ? new Failover.Core.Memory.NodeMemory(new(1 << 30)).OpenAccount()
                         : null,
+                Pages = new Failover.Core.Tests.CheckedPool(),
                 BatchEntries = world.Scenario.BatchEntries,
                 BatchBytes = world.Scenario.BatchEntries == 3 ? 200 : 1 << 20,
                 // Then transactions and updates of several keys travel in parts, and all others pass between them.

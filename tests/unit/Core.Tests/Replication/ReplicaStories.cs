@@ -15,6 +15,7 @@ public abstract class ReplicaStories
     private protected ReplicaOptions Options { get; set; } =
         new()
         {
+            Pages = new CheckedPool(),
             Self = ReplicaA,
             Partition = P0,
             ReplicaTimeout = Ms(500),

@@ -36,7 +36,10 @@ public sealed class SnapshotSessionTests
     [Fact]
     public void Sessions_travel_in_parts_of_bounded_size()
     {
-        var (outgoing, incoming) = (new OutgoingSnapshot(new(1), Crowded, Options), new IncomingSnapshot(Crowded.At));
+        var (outgoing, incoming) = (
+            new OutgoingSnapshot(new(1), Crowded, Options),
+            new IncomingSnapshot(Crowded.At, new CheckedPool())
+        );
 
         // The first part holds the map.
         incoming.Add(outgoing.Current);

@@ -14,7 +14,10 @@ public sealed class SnapshotTests : ReplicaStories
     public void A_replica_that_needs_what_is_no_longer_kept_gets_a_snapshot_and_the_entries_behind_it()
     {
         GivenPrimaryThatKeepsLittle();
-        var (copy, part) = (new IncomingSnapshot(Pos(1, 4)), SentPart(Attaches(ReplicaC, Position.Zero)));
+        var (copy, part) = (
+            new IncomingSnapshot(Pos(1, 4), new CheckedPool()),
+            SentPart(Attaches(ReplicaC, Position.Zero))
+        );
 
         for (copy.Add(part); !part.Final; copy.Add(part))
             part = SentPart(AcksPart(part.Index));

@@ -31,7 +31,8 @@ public sealed class KeyTableTests
             }
             else
             {
-                Assert.Equal(before, VersionOf(tree.Remove(key.Span)));
+                Assert.Equal(before, VersionOf(tree.Find(key.Span)));
+                Assert.Equal(expected.ContainsKey(key), tree.Remove(key.Span));
                 expected.Remove(key);
             }
 
@@ -46,7 +47,7 @@ public sealed class KeyTableTests
         }
 
         foreach (var key in expected.Keys)
-            Assert.True(tree.Remove(key.Span).Exists);
+            Assert.True(tree.Remove(key.Span));
         copies.Add((tree, []));
         Assert.True(copies.Count > 5);
         foreach (var (held, wanted) in copies)

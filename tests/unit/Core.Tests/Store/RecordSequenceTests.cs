@@ -108,11 +108,7 @@ public sealed class RecordSequenceTests
         }
 
         var depth = 0;
-        for (
-            var node = Assert.IsType<RecordTree>(value.Collection).Root;
-            node.Children is [var first, ..];
-            node = first
-        )
+        for (var node = value.Tree!.Root; !node.IsLeaf; node = node.Children[0])
             depth++;
         Assert.InRange(depth, 2, 4);
 

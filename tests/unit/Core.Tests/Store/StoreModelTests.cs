@@ -126,7 +126,7 @@ public sealed class StoreModelTests
         Assert.True(model.GetValueOrDefault(key) == map.ItemOf(key));
         if (random.Next(10) < removals)
         {
-            Assert.Equal(model.Remove(key), map.Remove(key).Exists);
+            Assert.Equal(model.Remove(key), map.Remove(key));
             return;
         }
 
@@ -147,7 +147,7 @@ public sealed class StoreModelTests
         {
             Assert.True(slices < 1_000, "the search makes no progress");
             foreach (var key in map.FindExpired(now, budget: 50))
-                Assert.True(model.Remove(key) && map.Remove(key).IsExpiredAt(now));
+                Assert.True(model.Remove(key) && map.ItemOf(key).IsExpiredAt(now) && map.Remove(key));
         }
 
         Assert.DoesNotContain(model.Values, item => item.IsExpiredAt(map.EarliestDeadline));

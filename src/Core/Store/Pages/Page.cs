@@ -1,0 +1,15 @@
+namespace Failover.Core.Store.Pages;
+
+/// <summary>A piece of a map's memory.</summary>
+/// <param name="Generation">The generation that allocated it; 0 if it is an ordinary array, which the garbage collector frees.</param>
+internal readonly record struct Page(byte[] Array, int Offset, int Length, long Generation)
+{
+    public Span<byte> Span => new(Array, Offset, Length);
+
+    /// <summary>Its content is undefined.</summary>
+    /// <param name="space">Null for a value outside of a replica's map.</param>
+    public static Page Allocate(PageSpace? space, int length) =>
+        space is not null && PagePool.Holds(length) && space.Pool.Rent(length) is { Array: { } array } rented
+            ? new(array, rented.Offset, length, space.Generation)
+            : new(GC.AllocateUninitializedArray<byte>(length), 0, length, 0);
+}

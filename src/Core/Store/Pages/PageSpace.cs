@@ -1,0 +1,21 @@
+namespace Failover.Core.Store.Pages;
+
+/// <summary>The pages of one replica's map. Its pins are those of the map's snapshots.</summary>
+/// <remarks>Each pin ends a generation. A page that is newer than every pin is edited in place, and an older one is copied.</remarks>
+internal sealed class PageSpace(PagePool pool) : PinChain
+{
+    public PagePool Pool => pool;
+
+    /// <summary>The generation of new pages.</summary>
+    public long Generation { get; private set; } = 1;
+
+    /// <summary>Guards the pins of the map and of its trees.</summary>
+    public Lock Gate { get; } = new();
+
+    public override PageSpace Space => this;
+
+    /// <returns>The generation that has ended.</returns>
+    public long EndGeneration() => Generation++;
+
+    protected override void Free(in Page page) => pool.Return(new(page.Array, page.Offset, page.Length));
+}

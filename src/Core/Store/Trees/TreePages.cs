@@ -1,0 +1,54 @@
+using Failover.Core.Store.Pages;
+
+namespace Failover.Core.Store.Trees;
+
+/// <summary>Owns the leaves of one tree in a replica's map, through all of its versions. Its pins keep single versions.</summary>
+/// <remarks>No two trees share a leaf: <c>COPY</c> shares the whole tree, and the next edit of either key clones it.</remarks>
+internal sealed class TreePages(PageSpace space) : PinChain
+{
+    /// <summary>The leaves of a larger tree are freed in the background.</summary>
+    private const long MaxFreedAtOnce = 256 << 10;
+
+    private int _keys;
+
+    public override PageSpace Space => space;
+
+    /// <summary>The newest version. It is null during an edit, so that a failure cannot free a page twice.</summary>
+    public RecordTree? Current { get; set; }
+
+    public bool IsShared => Volatile.Read(ref _keys) > 1;
+
+    public void AddKey() => Interlocked.Increment(ref _keys);
+
+    /// <summary>Retires the tree with its last key.</summary>
+    public void RemoveKey()
+    {
+        if (Interlocked.Decrement(ref _keys) == 0 && Current is { } last)
+            RetireAll(last.Root);
+    }
+
+    /// <summary>Retires the leaves of a subtree that the live data no longer uses.</summary>
+    public void RetireAll(in TreeNode node)
+    {
+        if (node is { IsLeaf: false, Bytes: > MaxFreedAtOnce })
+            RetireLater(node);
+        else
+            RetireNow(node);
+    }
+
+    protected override void Free(in Page page) => space.Retire(page);
+
+    private void RetireLater(TreeNode node) => space.Pool.Defer(() => RetireNow(node));
+
+    private void RetireNow(in TreeNode node)
+    {
+        if (node.IsLeaf)
+        {
+            Retire(node.Leaf);
+            return;
+        }
+
+        foreach (ref readonly var child in node.Children.AsSpan())
+            RetireNow(child);
+    }
+}
