@@ -1,3 +1,4 @@
+using Failover.Core.Store;
 using Failover.Core.Store.Hashes;
 using Failover.Core.Tests;
 using Failover.Node.Feed;
