@@ -16,9 +16,11 @@ internal sealed class PartSender : ReceiveActor
 
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
+    private readonly IEnumerator<IWireMessage> _rest;
+
     public PartSender(IActorRef receiver, IEnumerable<IWireMessage> parts)
     {
-        var rest = parts.GetEnumerator();
+        _rest = parts.GetEnumerator();
         SetReceiveTimeout(Timeout);
         Receive<NextPart>(_ => SendPart(Sender));
         Receive<ReceiveTimeout>(_ => Context.Stop(Self));
@@ -31,7 +33,7 @@ internal sealed class PartSender : ReceiveActor
 
         void SendPart(IActorRef to)
         {
-            var part = rest.MoveNext() ? rest.Current : null;
+            var part = _rest.MoveNext() ? _rest.Current : null;
             if (part is not null)
                 to.Tell(part);
             // The receiver does not confirm the end of a map.
@@ -49,21 +51,32 @@ internal sealed class PartSender : ReceiveActor
         Create(receiver, Split(id, reply.Memory, ReplyPartBytes));
 
     /// <summary>Each part is encoded when it is needed, so that neither side holds the map twice.</summary>
-    public static Props ForMap(IActorRef receiver, long id, StoredMap map) =>
-        Create(
-            receiver,
-            MapCodec
-                .Encode(map, MapPartBytes)
-                .Select(chunk => new MapPart(id, [], Final: false) { Chunk = new Bytes(chunk.ToArray()) })
-                .Append(new MapPart(id, [], Final: true))
-        );
+    /// <param name="map">It is unpinned when the sender stops.</param>
+    public static Props ForMap(IActorRef receiver, long id, StoredMap map) => Create(receiver, Split(id, map));
 
     public static bool IsLargeRequest(int size) => size > 2 * RequestPartBytes;
 
     public static bool IsLargeReply(int size) => size > 96 * 1024;
 
+    protected override void PostStop() => _rest.Dispose();
+
     private static Props Create(IActorRef receiver, IEnumerable<IWireMessage> parts) =>
         Props.Create<PartSender>(receiver, parts);
+
+    private static IEnumerable<MapPart> Split(long id, StoredMap map)
+    {
+        try
+        {
+            foreach (var chunk in MapCodec.Encode(map, MapPartBytes))
+                yield return new MapPart(id, [], Final: false) { Chunk = new Bytes(chunk.ToArray()) };
+        }
+        finally
+        {
+            map.Unpin();
+        }
+
+        yield return new MapPart(id, [], Final: true);
+    }
 
     private static IEnumerable<RequestPart> Split(long id, ReadOnlyMemory<byte> whole, int partBytes)
     {
