@@ -106,8 +106,13 @@ internal sealed class ApplicationReplication(NodeId self)
         _wantsCopy &= action != HandlerAction.Reinit;
         _shouldRun = action is HandlerAction.Follow or HandlerAction.Reinit;
         yield return new Call(ApplicationRole.Standby, action, []);
-        if (action == HandlerAction.Follow && _server is { Role: ServerRole.Standby } && Set.Allows(self))
-            (_isChanging, _term, _state) = (false, Epoch.None, TermState.None);
+        if (action != HandlerAction.Follow)
+            yield break;
+        // A pause that begins after this call has nothing to finish, even if the server has not caught up.
+        var isStandby = _server is { Role: ServerRole.Standby };
+        _isChanging &= conditions.IsPaused && !isStandby;
+        if (isStandby && Set.Allows(self))
+            (_term, _state) = (Epoch.None, TermState.None);
     }
 
     private bool IsFollowedByAll() =>

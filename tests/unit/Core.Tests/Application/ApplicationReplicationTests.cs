@@ -204,6 +204,16 @@ public sealed class ApplicationReplicationTests
         Assert.Equal(["read", "Standby Follow"], Standby(A));
     }
 
+    /// <summary>The server starts in the background, and may be eligible before its node's next run.</summary>
+    [Fact]
+    public void A_pause_also_leaves_a_standby_alone_whose_node_has_not_seen_it_join()
+    {
+        (_key, _prints) = (EligibleSet.Parse("1 a", version: 2)!, "role=stopped");
+        Assert.Equal(["read", "Standby Follow"], Standby(A));
+
+        Assert.Equal(["read", "Standby Observe"], Standby(A, Paused));
+    }
+
     [Fact]
     public void In_a_pause_a_primary_drops_a_stopped_standby_and_is_not_started()
     {
