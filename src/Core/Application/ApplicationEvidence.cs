@@ -2,7 +2,7 @@ using Failover.Core.Voting;
 
 namespace Failover.Core.Application;
 
-/// <summary>What the nodes' reports together say about the operator's application. Without reports, it rules out no node.</summary>
+/// <summary>The state of the operator's application, combined from the nodes' reports. Without reports, it rules out no node.</summary>
 /// <remarks>It only guides choices. A promotion depends on a linearizable read: see <see cref="ApplicationReplication"/>.</remarks>
 internal sealed class ApplicationEvidence
 {

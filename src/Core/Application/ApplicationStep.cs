@@ -1,6 +1,6 @@
 namespace Failover.Core.Application;
 
-/// <summary>What a handler is to do. One that prints no report ignores this, and acts on its role.</summary>
+/// <summary>The action that a handler must take. A handler that prints no report ignores it, and acts on its role.</summary>
 internal enum HandlerAction
 {
     /// <summary>Change nothing.</summary>
@@ -46,11 +46,11 @@ internal sealed record StepResult(string? Failure)
     /// <summary>The set that was read or written, with its version.</summary>
     public EligibleSet? Set { get; init; }
 
-    /// <summary>What the handler printed, even if it failed.</summary>
+    /// <summary>The report that the handler printed, even if it failed.</summary>
     public HandlerReport? Report { get; init; }
 }
 
-/// <summary>What a node knows when a run begins.</summary>
+/// <summary>The node's state at the start of a run.</summary>
 internal sealed record RunConditions
 {
     public bool IsPaused { get; init; }

@@ -13,7 +13,7 @@ internal enum ServerRole
 /// <param name="Position">The position up to which it has the primary's writes.</param>
 internal readonly record struct StandbyPosition(NodeId Node, long Position);
 
-/// <summary>What a handler has observed of its server. It prints this as one line of key=value words.</summary>
+/// <summary>A server's state, which its handler prints as one line of key=value words.</summary>
 /// <param name="Position">The replication position, in a unit that the application chooses.</param>
 internal sealed record HandlerReport(ServerRole Role, long? Position = null)
 {

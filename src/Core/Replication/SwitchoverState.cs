@@ -48,7 +48,7 @@ internal sealed class SwitchoverState(ReplicaContext context)
         return null;
     }
 
-    /// <summary>Whoever asks for a switchover may have stale evidence. This node writes the set while its application serves.</summary>
+    /// <summary>The node that requests a switchover may have stale evidence. This node writes the set while its application serves.</summary>
     private bool ApplicationAllows(NodeId node) =>
         context.Options.Partition.Value != 0
         || context.Application is not { Serves: true, Set: { } set }

@@ -9,7 +9,7 @@ namespace Failover.Node.Hosting;
 
 /// <summary>Executes the steps of <see cref="ApplicationReplication"/>, and publishes its evidence. One run at a time.</summary>
 /// <param name="store">Completes when the node can route requests.</param>
-/// <param name="wasPaused">What the node's disk says, which applies until it has learned the formation's state.</param>
+/// <param name="wasPaused">The paused flag on the node's disk, which applies until the node has learned the formation's state.</param>
 internal sealed class HandlerRuns(
     NodeRuntime runtime,
     IActorRef voter,

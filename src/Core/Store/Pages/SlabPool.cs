@@ -3,7 +3,7 @@ using System.Numerics;
 
 namespace Failover.Core.Store.Pages;
 
-/// <summary>What a <see cref="SlabPool"/> needs from its process.</summary>
+/// <summary>Supplies a <see cref="SlabPool"/> with memory and with background work.</summary>
 internal interface ISlabSource
 {
     /// <summary>An array that never moves. Its content is undefined.</summary>
