@@ -39,6 +39,7 @@ internal sealed partial class NodeHost(
     private ActorSystem? _system;
     private NodeActors? _actors;
     private ITimer? _trims;
+    private bool _isNeeded;
     private NodeService? _service;
     private AdminService? _admin;
     private NodeStartup? _startup;
@@ -65,7 +66,7 @@ internal sealed partial class NodeHost(
         CoordinatedShutdown.Get(_system!).ShutdownReason switch
         {
             CoordinatedShutdown.ClrExitReason => ExitReason.Stopped,
-            CoordinatedShutdown.ClusterLeavingReason => ExitReason.Left,
+            CoordinatedShutdown.ClusterLeavingReason => _isNeeded ? ExitReason.Removed : ExitReason.Left,
             CoordinatedShutdown.ClusterDowningReason => ExitReason.Removed,
             _ => ExitReason.Broken,
         };
@@ -188,6 +189,8 @@ internal sealed partial class NodeHost(
     {
         if (ExitReason == ExitReason.Left)
             LogLeft(settings.Node);
+        else if (_isNeeded)
+            LogNeeded(settings.Node);
         else if (ExitReason == ExitReason.Removed)
             LogRemoved(settings.Node);
         return Task.CompletedTask;
@@ -211,6 +214,7 @@ internal sealed partial class NodeHost(
         // A switchover needs a running actor system.
         if (!_system!.WhenTerminated.IsCompleted)
             await GiveUpRoles();
+        _isNeeded = ExitReason == ExitReason.Left && LeaveGuard.IsNeeded(settings.Node, Service.Current);
         // Ends the event streams, and stops the application if the cluster initiated the shutdown.
         lifetime.StopApplication();
         using var timeout = new CancellationTokenSource(ShutdownLimits.Requests);
@@ -282,6 +286,13 @@ internal sealed partial class NodeHost(
 
     [LoggerMessage(4, LogLevel.Warning, "failover.upgrade is '{Value}', not automatic or manual; using automatic")]
     private partial void LogUnknownUpgrade(string value);
+
+    [LoggerMessage(
+        5,
+        LogLevel.Warning,
+        "{Node} was told to leave, but has the last in-sync replica: restarting to rejoin"
+    )]
+    private partial void LogNeeded(NodeId node);
 }
 
 /// <summary>Why a node has ended.</summary>
@@ -296,6 +307,6 @@ internal enum ExitReason
     /// <summary>It was told to leave the cluster.</summary>
     Left,
 
-    /// <summary>Its peers removed it from the cluster although it was alive. It can rejoin after a restart.</summary>
+    /// <summary>Its peers removed it although it was alive, or it left although it was needed. It can rejoin after a restart.</summary>
     Removed,
 }

@@ -20,7 +20,10 @@ internal sealed class LeaveGuard
         lock (_lock)
         {
             var members = cluster.State.Members.Select(member => member.UniqueAddress).ToArray();
-            if (PartitionsThatNeed(node, now, members) is [_, ..] alone)
+            if (
+                PartitionsThatNeed(node, now, other => members.Contains(_leaving.GetValueOrDefault(other)))
+                is [_, ..] alone
+            )
                 throw new ProblemException(
                     new Problem(
                         409,
@@ -34,14 +37,20 @@ internal sealed class LeaveGuard
         }
     }
 
-    private PartitionId[] PartitionsThatNeed(NodeId node, NodeSnapshot now, UniqueAddress[] members)
+    /// <summary>
+    /// The check of a node that is about to exit. Leaves that were sent to different nodes can all pass <see cref="Leave"/>, but a
+    /// member exits only after all others have seen it leaving.
+    /// </summary>
+    public static bool IsNeeded(NodeId node, NodeSnapshot now) => PartitionsThatNeed(node, now, _ => false) is not [];
+
+    private static PartitionId[] PartitionsThatNeed(NodeId node, NodeSnapshot now, Func<NodeId, bool> isToldToLeave)
     {
         var elsewhere = (
             from other in now.Nodes
             where
                 other.Node != node
                 && other is { Reachability: "reachable", IsStopped: false, Status: not ("leaving" or "exiting") }
-                && !members.Contains(_leaving.GetValueOrDefault(other.Node))
+                && !isToldToLeave(other.Node)
             from replica in other.Replicas
             where replica is { Assigned: "primary" or "standby", Reported: not "failed" }
             select replica.Partition

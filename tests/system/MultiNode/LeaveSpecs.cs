@@ -37,6 +37,30 @@ public sealed class LeaveSpecs : MultiNodeSpec
     }
 
     [Fact]
+    public async Task Of_two_replicas_that_leave_at_once_one_with_all_writes_asks_for_a_restart()
+    {
+        await using var formation = await StartFormation();
+        var writer = formation.StartWriter("monitor1");
+        await writer.ExpectWrites(20);
+        await writer.Stop();
+        await formation.AwaitMembers();
+        string[] names = ["app1", "app2"];
+        var nodes = Array.ConvertAll(names, name => formation[name]);
+
+        foreach (var cluster in nodes.Select(node => Cluster.Get(node.System)))
+            cluster.Leave(cluster.SelfAddress);
+        await Task.WhenAll(nodes.Select(formation.ExpectExit));
+
+        var restarted = names.Where((_, i) => nodes[i].ExitReason == ExitReason.Removed).ToArray();
+        Assert.NotEmpty(restarted);
+        foreach (var name in names)
+            await formation.Stop(name);
+        foreach (var name in restarted)
+            await formation.Start(name);
+        await formation.AwaitEntries(writer.Acknowledged, restarted);
+    }
+
+    [Fact]
     public async Task A_primary_that_is_taken_out_though_it_lives_ends_and_nothing_is_lost()
     {
         await using var formation = await StartFormation();
