@@ -265,7 +265,7 @@ internal sealed partial class NodeStore
         _toComplete.Clear();
         // What cannot be deleted now is deleted by the next start.
         _installs.Run(
-            () => Array.ForEach(garbage, _disk.Delete),
+            () => Array.ForEach(garbage, _disk.DeleteGradually),
             _ => Array.ForEach(requests, request => request.Done.SetResult(true))
         );
     }

@@ -26,6 +26,9 @@ internal interface IDisk
     /// <summary>Deletes a file, or a directory with its content, if it exists.</summary>
     void Delete(string path);
 
+    /// <summary>Like <see cref="Delete"/>, but may free the space later, so that it delays no sync.</summary>
+    void DeleteGradually(string path) => Delete(path);
+
     /// <summary>Makes creations, renames and deletions in the directory survive a power failure.</summary>
     void SyncDirectory(string path);
 }

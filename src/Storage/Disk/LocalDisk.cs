@@ -50,6 +50,12 @@ internal sealed partial class LocalDisk : IDisk
             File.Delete(path);
     }
 
+    public void DeleteGradually(string path)
+    {
+        if (!GradualDeletion.TryStart(path))
+            Delete(path);
+    }
+
     public void SyncDirectory(string path)
     {
         if (!OperatingSystem.IsLinux())

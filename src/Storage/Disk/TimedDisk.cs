@@ -61,6 +61,8 @@ internal sealed class TimedDisk(IDisk disk, TimeProvider time) : IDisk
 
     public void Delete(string path) => disk.Delete(path);
 
+    public void DeleteGradually(string path) => disk.DeleteGradually(path);
+
     public void SyncDirectory(string path)
     {
         var started = Timestamp;
