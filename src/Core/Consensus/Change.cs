@@ -130,6 +130,17 @@ internal closed record Change
         }
     }
 
+    /// <summary>Adds what a former primary knows about its failure to the evidence of the failovers away from it.</summary>
+    /// <param name="After">Decisions up to this version are left alone.</param>
+    public sealed record ExplainFailovers(NodeId From, long After, string Evidence) : OfFormation
+    {
+        public bool Concerns(HistoryEvent entry) =>
+            entry.Kind == DecisionKind.Failover
+            && entry.From == From
+            && entry.Version > After
+            && !entry.Evidence.Contains(Evidence);
+    }
+
     /// <summary>A change of one partition's view. It is refused if the epoch has changed.</summary>
     public closed record OfView(PartitionId Partition, Epoch Epoch) : Change;
 

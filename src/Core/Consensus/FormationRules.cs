@@ -29,6 +29,7 @@ internal static class FormationRules
             SetMaintenance(var node, var enabled) => Maintain(node, enabled, state, author),
             RecordLimits(var node, var limits) => Limit(node, limits, state),
             RecordSlowness slowness => Note(slowness, state, author),
+            ExplainFailovers explanation => Explain(explanation, state),
             // A 0.4.0 node would drop these fields with its next change.
             RecordDataEvents or RecordBackup when state.Level < ProtocolLevel.SafeDefaults => new Refused(
                 $"it needs protocol level {ProtocolLevel.SafeDefaults}: finish the upgrade"
@@ -93,6 +94,16 @@ internal static class FormationRules
         }
 
         return new Next(state);
+    }
+
+    private static ChangeResult Explain(ExplainFailovers change, FormationState state)
+    {
+        if (!state.History.Any(change.Concerns))
+            return new Unchanged(state);
+        var history = state.History.Select(entry =>
+            change.Concerns(entry) ? entry with { Evidence = entry.Evidence.Add(change.Evidence) } : entry
+        );
+        return new Next(state with { Version = state.Version + 1, History = [.. history] });
     }
 
     private static ChangeResult Note(RecordSlowness change, FormationState state, ChangeAuthor author)

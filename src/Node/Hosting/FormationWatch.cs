@@ -31,6 +31,7 @@ internal sealed partial class FormationWatch(
 
     /// <summary>The diagnoses logged since all partitions were last serving.</summary>
     private readonly HashSet<Diagnosis> _logged = [];
+    private readonly CollectionPauses _pauses = new(settings.Node);
     private OutageDetector? _detector;
     private Instant _lastOutageAt;
     private bool _isShort;
@@ -162,6 +163,8 @@ internal sealed partial class FormationWatch(
 
     private void UpdateAlarms()
     {
+        if (_pauses.Step(host.Actors.Context.StateCache.State, GC.GetTotalPauseDuration()) is { } explanation)
+            _ = Propose(explanation);
         var files = host.Actors.Tails.Kept;
         metrics.TailFiles(files.Count);
         var shortage = MemoryWatch.Shortage(host.Actors.Context);
