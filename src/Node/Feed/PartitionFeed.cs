@@ -3,14 +3,19 @@ namespace Failover.Node.Feed;
 /// <summary>The unexpired items of a replica after an entry. Any thread may enumerate them.</summary>
 internal sealed record PartitionListing(Position At, IEnumerable<Item> Items)
 {
+    private StoredMap? Snapshot { get; init; }
+
     /// <param name="map">The live map. It is copied only to list all keys, because a copy makes the next writes slower.</param>
     public static PartitionListing Of(StoredMap map, long time, Position at, Bytes? key) =>
-        new(
-            at,
-            key is null ? map.At(time).LiveItems
-                : map.ItemOf(key.Value) is { Exists: true } item && !item.IsExpiredAt(time) ? [item.Retain()]
-                : []
-        );
+        key is { } one
+            ? new(at, map.ItemOf(one) is { Exists: true } item && !item.IsExpiredAt(time) ? [item.Retain()] : [])
+            : Of(at, map.At(time));
+
+    /// <summary>Frees its snapshot. Of the items that were read, only those with large values become unreadable.</summary>
+    public void Unpin() => Snapshot?.Unpin();
+
+    private static PartitionListing Of(Position at, StoredMap snapshot) =>
+        new(at, snapshot.LiveItems) { Snapshot = snapshot };
 }
 
 /// <summary>Connects one replica to the node's feed. The sink's methods run on the event loop.</summary>

@@ -98,6 +98,16 @@ internal sealed class PrefixListings(History history)
             foreach (var item in part?.Items ?? [])
                 index.Visit(item.Key.Span, (partition, item), Collect);
         }
+
+        // Otherwise the garbage collector frees the snapshots after the last watcher.
+        if (
+            matches.Values.All(items => items.Count < MaxCollected && !items.Exists(match => match.Item2.Value.IsLarge))
+        )
+        {
+            foreach (var part in parts.Values)
+                part?.Unpin();
+        }
+
         return new(parts, matches);
 
         static void Collect(List<(int, Item)> items, (int, Item) item)

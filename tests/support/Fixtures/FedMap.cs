@@ -21,6 +21,8 @@ internal sealed class FedMap
 
     public Position Last => _sink.Last;
 
+    public bool IsPinned => _map.Entries.Pages!.Pinned > 0;
+
     public int Listings { get; private set; }
 
     /// <summary>Listings wait for it.</summary>

@@ -198,6 +198,16 @@ public sealed class WatcherTests
     }
 
     [Fact]
+    public async Task A_watcher_that_has_listed_small_values_pins_no_pages()
+    {
+        _map.Put("a/0", 0);
+
+        await Watch(_map).Expect("a/0=0", "Complete");
+
+        Assert.False(_map.IsPinned);
+    }
+
+    [Fact]
     public async Task A_prefix_with_too_many_keys_to_collect_is_listed_whole()
     {
         const int keys = PrefixListings.MaxCollected + 1;
