@@ -38,6 +38,9 @@ internal abstract class DataType(byte tag, string name, KeyEvents events)
     /// <summary>Its values are plain bytes rather than records.</summary>
     public virtual bool IsText => false;
 
+    /// <summary>Leaves whose <see cref="Trees.TreeNode.Prefix"/> is below this are rarely changed, and are compressed.</summary>
+    public virtual ulong CompressedBelow => 0;
+
     public static DataType Of(byte tag) => tag < ByTag.Length ? ByTag[tag] : throw Unknown(tag);
 
     /// <returns>Null for an unknown name. A JSON document has no name of its own.</returns>
@@ -57,7 +60,7 @@ internal abstract class DataType(byte tag, string name, KeyEvents events)
         PageSpace? space = null
     ) => throw new InvalidDataException($"unknown {name} edit ({operation})");
 
-    /// <summary>Small edits that build a <see cref="Value.Collection"/> from the empty value, so that it can be copied in slices.</summary>
+    /// <summary>Small edits that build a collection from the empty value, so that it can be copied in slices.</summary>
     public virtual IEnumerable<(byte Operation, Bytes[] Arguments)> Rebuild(Value value) => [];
 
     public abstract Bytes ToJson(in Value value);

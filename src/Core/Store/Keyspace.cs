@@ -15,7 +15,7 @@ internal sealed class Keyspace
 {
     private readonly Dictionary<Bytes, Item> _overlay = [];
     private readonly List<(Bytes Key, Item Before, bool WasInOverlay)> _undo = [];
-    private readonly PackedBuffer _effects = new();
+    private readonly PackedBuffer _effects = new() { IsPooled = true };
 
     public readonly record struct Savepoint(
         int Changes,
@@ -283,11 +283,11 @@ internal sealed class Keyspace
             ? item
             : Committed.ItemOf(key);
 
-    private static Bytes OperandOf(in Value value) => value.Type.IsText ? value.Text : value.Bytes;
+    private static Bytes OperandOf(in Value value) => value.IsRebuilt ? default : value.Text;
 
     private void Fill(Bytes key, in Value value)
     {
-        if (value.Collection is null)
+        if (!value.IsRebuilt)
             return;
         foreach (var (operation, arguments) in value.Type.Rebuild(value))
             Edit(key, value.Type, operation, arguments);

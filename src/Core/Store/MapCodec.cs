@@ -50,7 +50,7 @@ internal static class MapCodec
             var (key, value, version, deadline) in map.Tables.SelectMany(table => table.Addresses.Select(table.Borrow))
         )
         {
-            var operand = value.Bytes;
+            var operand = value.IsRebuilt ? default : value.Bytes;
             if (value.Tree is { IsText: true } chunks)
             {
                 text.Length = 0;
@@ -60,7 +60,7 @@ internal static class MapCodec
 
             yield return new(EffectKind.Version, Number: version);
             yield return new(EffectKind.Set, key, deadline, operand, value.Type.Tag);
-            if (value.Collection is null)
+            if (!value.IsRebuilt)
                 continue;
             foreach (var (operation, arguments) in value.Type.Rebuild(value))
             {

@@ -10,7 +10,13 @@ internal sealed class PackedBuffer(int maxRetainedBytes = 256 * 1024) : IBufferW
     /// <summary>For a buffer that each of thousands of idle clients keeps.</summary>
     public const int PerClient = 16 * 1024;
 
+    /// <summary>The runtime puts an array of about this size into the old generation.</summary>
+    private const int LargeObjectBytes = 80 * 1024;
+
     private byte[] _bytes = [];
+
+    /// <summary>Its large arrays are <see cref="LargeBuffers"/>, so any write invalidates earlier slices of <see cref="Written"/>.</summary>
+    public bool IsPooled { get; init; }
 
     /// <summary>Setting it discards what was written later.</summary>
     public int Length { get; set; }
@@ -24,15 +30,28 @@ internal sealed class PackedBuffer(int maxRetainedBytes = 256 * 1024) : IBufferW
     {
         Length = 0;
         if (_bytes.Length > maxRetainedBytes)
-            _bytes = [];
+            Replace([]);
     }
 
     /// <summary>Returns the content in an array that the caller owns, and clears the buffer.</summary>
     public Bytes Take()
     {
-        var taken = new Bytes(_bytes.Length > maxRetainedBytes ? Written : _bytes.AsSpan(0, Length).ToArray());
-        Clear();
-        return taken;
+        var (bytes, length) = (_bytes, Length);
+        if (bytes.Length > maxRetainedBytes)
+        {
+            _bytes = [];
+        }
+        else
+        {
+            bytes =
+                IsPooled && length >= LargeObjectBytes
+                    ? LargeBuffers.Rent(length)
+                    : GC.AllocateUninitializedArray<byte>(length);
+            _bytes.AsSpan(0, length).CopyTo(bytes);
+        }
+
+        Length = 0;
+        return new(bytes.AsMemory(0, length));
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
@@ -85,5 +104,19 @@ internal sealed class PackedBuffer(int maxRetainedBytes = 256 * 1024) : IBufferW
             Grow(count);
     }
 
-    private void Grow(int count) => Array.Resize(ref _bytes, Math.Max(Length + count + 64, _bytes.Length * 2));
+    private void Grow(int count)
+    {
+        var size = Math.Max(Length + count + 64, _bytes.Length * 2);
+        var larger =
+            IsPooled && size > maxRetainedBytes ? LargeBuffers.Rent(size) : GC.AllocateUninitializedArray<byte>(size);
+        Written.CopyTo(larger);
+        Replace(larger);
+    }
+
+    private void Replace(byte[] bytes)
+    {
+        if (IsPooled && _bytes.Length > maxRetainedBytes)
+            LargeBuffers.Return(_bytes);
+        _bytes = bytes;
+    }
 }

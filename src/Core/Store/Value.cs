@@ -1,3 +1,4 @@
+using Failover.Core.Store.Sets;
 using Failover.Core.Store.Trees;
 
 namespace Failover.Core.Store;
@@ -21,6 +22,9 @@ internal readonly record struct Value(DataType Type, Bytes Bytes, RecordTree? Tr
 
     /// <summary>The tree of a large hash, list, set, sorted set or stream.</summary>
     public RecordTree? Collection => Tree is { IsText: false } ? Tree : null;
+
+    /// <summary>In a log entry or a snapshot, it is an empty value followed by the edits of <see cref="DataType.Rebuild"/>.</summary>
+    public bool IsRebuilt => Collection is not null || IntegerSet.IsPacked(this);
 
     /// <summary>A string or a JSON document in one piece. A large one is copied.</summary>
     public Bytes Text => Tree is null ? Bytes : Slice(0, Tree.Count);

@@ -1,24 +1,28 @@
+using Failover.Core.Store.Sets;
 using Failover.Core.Store.Trees;
 
 namespace Failover.Core.Store.Records;
 
 /// <summary>
 /// Reads a collection: a sequence of byte strings, by index or, if it is sorted, by content. Both take logarithmic time. A small value
-/// is a single leaf, and a large one a <see cref="RecordTree"/>.
+/// is a single leaf or an <see cref="IntegerSet"/>, and a large one a <see cref="RecordTree"/>.
 /// </summary>
 internal readonly struct RecordSequence
 {
     private readonly ReadOnlyMemory<byte> _leaf;
     private readonly RecordTree? _tree;
+    private readonly bool _isPacked;
 
     /// <param name="value">An absent value is an empty sequence.</param>
     public RecordSequence(in Value value)
     {
-        (_leaf, _tree) = (value.Bytes.Memory, value.Tree);
-        Count = _tree?.Count ?? Leaves.Count(_leaf.Span);
+        (_leaf, _tree, _isPacked) = (value.Bytes.Memory, value.Tree, IntegerSet.IsPacked(value));
+        Count = _tree?.Count ?? Integers?.Count ?? Leaves.Count(_leaf.Span);
     }
 
     public int Count { get; }
+
+    public IntegerSet? Integers => _isPacked ? new(_leaf) : null;
 
     public IEnumerable<Bytes> All => Range(0, Count);
 
@@ -26,8 +30,17 @@ internal readonly struct RecordSequence
     {
         get
         {
-            var leaf = LeafAt(index, out var first, out _);
-            var at = Leaves.Skip(leaf.Span, 0, index - first);
+            if (Integers is { } integers)
+                return integers.RecordAt(index);
+            ArgumentOutOfRangeException.ThrowIfGreaterThanOrEqual((uint)index, (uint)Count);
+            var (leaf, marks, first) = (_leaf, default(LeafMarks), 0);
+            if (_tree is not null)
+            {
+                ref readonly var node = ref _tree.LeafAt(index, out first);
+                (leaf, marks) = (index == first ? node.Start : _tree.RecordsOf(node), node.Marks);
+            }
+
+            var at = marks.OffsetOf(leaf.Span, index - first);
             var length = Leaves.Read(leaf.Span, ref at).Length;
             return Lend(leaf.Slice(at - length, length));
         }
@@ -69,7 +82,8 @@ internal readonly struct RecordSequence
     }
 
     /// <summary>An upper bound of the packed length of a range, which is off by less than two leaves.</summary>
-    public long BytesAround(int start, int end) => start >= end ? 0 : _tree?.BytesAround(start, end) ?? _leaf.Length;
+    public long BytesAround(int start, int end) =>
+        start >= end ? 0 : _tree?.BytesAround(start, end) ?? Integers?.LeafBytes ?? _leaf.Length;
 
     /// <summary>In a sorted sequence, the number of records that are smaller than the key.</summary>
     public int LowerBound(ReadOnlySpan<byte> key)
@@ -118,25 +132,32 @@ internal readonly struct RecordSequence
         }
     }
 
-    /// <param name="found">The record at the result, unless that is in the next leaf.</param>
+    /// <param name="found">The record at the result, if the search has come across it.</param>
     private int Seek(ReadOnlySpan<byte> key, out ReadOnlyMemory<byte>? found)
     {
-        var index = 0;
-        var leaf = _tree is null ? _leaf : _tree.LeafFor(key, out index).Memory;
+        found = default;
+        if (Integers is { } integers)
+            return integers.LowerBound(key);
+        var (leaf, marks, index) = (_leaf, default(LeafMarks), 0);
+        if (_tree is not null)
+        {
+            ref readonly var node = ref _tree.LeafFor(key, out index);
+            (leaf, marks) = (_tree.RecordsOf(node), node.Marks);
+        }
+
         var records = leaf.Span;
         var prefix = TreeNode.PrefixOf(key);
-        var (at, skipped) = Leaves.SkipBelow(records, prefix);
-        for (index += skipped; at < records.Length; index++)
+        var (from, before) = marks.Before(records, key, prefix);
+        var (at, skipped) = Leaves.SkipBelow(records[from..], prefix);
+        for (at += from, index += before + skipped; at < records.Length; index++)
         {
             var record = Leaves.Read(records, ref at);
-            var start = TreeNode.PrefixOf(record);
-            if (start < prefix || (start == prefix && record.SequenceCompareTo(key) < 0))
+            if (Leaves.IsBelow(record, key, prefix))
                 continue;
             found = leaf.Slice(at - record.Length, record.Length);
             return index;
         }
 
-        found = default;
         return index;
     }
 
@@ -148,12 +169,12 @@ internal readonly struct RecordSequence
         {
             ArgumentOutOfRangeException.ThrowIfGreaterThanOrEqual((uint)index, (uint)Count);
             (first, count) = (0, Count);
-            return _leaf;
+            return Integers?.ToLeaf() ?? _leaf;
         }
 
         ref readonly var leaf = ref _tree.LeafAt(index, out first);
         count = leaf.Count;
-        return leaf.Memory;
+        return _tree.RecordsOf(leaf);
     }
 
     private static IEnumerable<Bytes> Forward(RecordSequence records, int start, int end)

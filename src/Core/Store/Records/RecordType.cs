@@ -25,7 +25,7 @@ internal abstract class RecordType(byte tag, string name, KeyEvents events) : Da
         if (before.Exists && before.Type != this)
             throw new InvalidDataException($"{Name} edit applied to a value of another type");
         if (operation == Splice && arguments is [var splices])
-            return Splicer.Apply(before with { Type = this }, splices, space, RecordTree.MaxLeafBytes);
+            return Apply(before, splices, space);
         if (operation != Import)
             return base.Edit(before, operation, arguments, space);
         var edit = new RecordEdit(new RecordSequence(before));
@@ -96,6 +96,10 @@ internal abstract class RecordType(byte tag, string name, KeyEvents events) : Da
 
     protected static Bytes ReadBytes(JsonElement json) =>
         new(JsonBytes.FromJson(new Bytes(JsonMarshal.GetRawUtf8Value(json).ToArray())));
+
+    /// <inheritdoc cref="Splicer.Apply"/>
+    protected virtual Value Apply(in Value before, Bytes splices, PageSpace? space) =>
+        Splicer.Apply(before with { Type = this }, splices, space, RecordTree.MaxLeafBytes);
 
     /// <summary>The records that JSON shows. The others can be derived from them.</summary>
     protected virtual IEnumerable<Bytes> Exported(RecordSequence records) => records.All;

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Text.Json;
+using Failover.Core.Store.Pages;
 using Failover.Core.Store.Records;
 using Failover.Core.Store.Trees;
 
@@ -8,9 +9,6 @@ namespace Failover.Core.Store.Sets;
 /// <summary>Each record is a member prefixed with its hash. Records are sorted, so a hash is a stable cursor for <c>SSCAN</c>.</summary>
 internal sealed class SetType(byte tag) : RecordType(tag, "set", KeyEvents.Set)
 {
-    /// <summary>Redis lists a small set of integers in numeric order, and applications rely on that.</summary>
-    private const int MaxOrderedMembers = 512;
-
     /// <summary>Integers come first. The prefix decides most other comparisons.</summary>
     private readonly record struct SortKey(long Number, ulong Prefix, Bytes Member) : IComparable<SortKey>
     {
@@ -64,16 +62,25 @@ internal sealed class SetType(byte tag) : RecordType(tag, "set", KeyEvents.Set)
 
     /// <summary>Whether a reply may have the members in any order. A set whose first member is text is no set of integers.</summary>
     public static bool IsUnordered(RecordSequence set) =>
-        set.Count is 0 or > MaxOrderedMembers || !long.TryParse(MemberOf(set[0]).Span, out _);
+        set.Count is 0 or > IntegerSet.MaxMembers || !long.TryParse(MemberOf(set[0]).Span, out _);
 
     public static IEnumerable<Bytes> Members(RecordSequence set)
     {
-        if (set.Count > MaxOrderedMembers)
+        if (set.Count > IntegerSet.MaxMembers)
             return set.All.Select(MemberOf);
         Bytes[] members = [.. set.All.Select(MemberOf)];
         var order = Array.ConvertAll(members, SortKey.Of);
         order.AsSpan().Sort(members.AsSpan());
         return members;
+    }
+
+    protected override Value Apply(in Value before, Bytes splices, PageSpace? space)
+    {
+        if (before.Tree is null && IntegerSet.TryEdit(before, splices) is { } packed)
+            return packed.Length == 0 ? default : new Value(this, packed);
+        return IntegerSet.IsPacked(before)
+            ? base.Apply(new(this, new(new IntegerSet(before.Bytes.Memory).ToLeaf())), splices, space)
+            : base.Apply(before, splices, space);
     }
 
     protected override IEnumerable<Bytes> Exported(RecordSequence records) => Members(records);

@@ -10,6 +10,9 @@ namespace Failover.Core.Store.Streams;
 /// </summary>
 internal sealed class StreamType(byte tag) : RecordType(tag, "stream", KeyEvents.Stream)
 {
+    /// <summary>The entries, which repeat their field names and most of their IDs.</summary>
+    public override ulong CompressedBelow => (ulong)StreamSection.Header << 56;
+
     public override IEnumerable<Bytes> ToJsonPieces(Value value)
     {
         var (records, buffer) = (new RecordSequence(value), new ArrayBufferWriter<byte>());

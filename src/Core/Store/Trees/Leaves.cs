@@ -6,12 +6,6 @@ namespace Failover.Core.Store.Trees;
 /// <summary>Reads the records of a leaf, each of which follows its length.</summary>
 internal static class Leaves
 {
-    private const int CacheLineBytes = 64;
-
-    /// <summary>Keeps the compiler from removing the loads of <see cref="SkipBelow"/>.</summary>
-    [ThreadStatic]
-    private static int _touched;
-
     /// <param name="at">The offset of a record's length. It advances to the next one.</param>
     /// <exception cref="InvalidDataException">The record is truncated.</exception>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
@@ -39,12 +33,6 @@ internal static class Leaves
     /// <returns>The offset at which it has stopped, and the number of records before that.</returns>
     public static (int At, int Count) SkipBelow(ReadOnlySpan<byte> leaf, ulong prefix)
     {
-        // Each length gives the offset of the next, so the cache misses would not overlap unless all lines are loaded first.
-        var lines = 0;
-        for (var line = CacheLineBytes; line < Math.Min(leaf.Length, RecordTree.MaxLeafBytes); line += CacheLineBytes)
-            lines |= leaf[line];
-        _touched = lines;
-
         // The bytes after a short record can only make it look larger.
         var (at, count) = (0, 0);
         while (
@@ -55,6 +43,12 @@ internal static class Leaves
             (at, count) = (at + 1 + length, count + 1);
         return (at, count);
     }
+
+    /// <inheritdoc cref="SkipBelow" path="/param"/>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public static bool IsBelow(ReadOnlySpan<byte> record, ReadOnlySpan<byte> key, ulong prefix) =>
+        TreeNode.PrefixOf(record) is var start
+        && (start < prefix || (start == prefix && record.SequenceCompareTo(key) < 0));
 
     public static int Count(ReadOnlySpan<byte> leaf)
     {

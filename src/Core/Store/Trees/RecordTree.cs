@@ -10,7 +10,7 @@ namespace Failover.Core.Store.Trees;
 /// <param name="isText">The value is a string. Each byte counts as a record, and has no length before it.</param>
 internal sealed class RecordTree(in TreeNode root, bool isText)
 {
-    /// <summary>A larger leaf has exactly one record.</summary>
+    /// <summary>A larger leaf has exactly one record, or is compressed.</summary>
     public const int MaxLeafBytes = 1024;
 
     /// <summary>The size of a string's leaves, which are never searched.</summary>
@@ -54,6 +54,9 @@ internal sealed class RecordTree(in TreeNode root, bool isText)
         Pin.ThrowIfDisposed();
         return new(copy);
     }
+
+    /// <summary>The packed records of one of its leaves.</summary>
+    public ReadOnlyMemory<byte> RecordsOf(in TreeNode leaf) => leaf.IsCompressed ? Expand(leaf) : leaf.Memory;
 
     /// <param name="first">The index of the leaf's first record.</param>
     public ref readonly TreeNode LeafAt(int index, out int first) => ref LeafAt(index, out first, out _);
@@ -130,16 +133,26 @@ internal sealed class RecordTree(in TreeNode root, bool isText)
     {
         while (!node.IsLeaf)
             node = node.Children[0];
-        return Leaves.First(node.Span);
+        return Leaves.First(node.Start.Span);
     }
 
     private static TreeNode Copy(in TreeNode node, PageSpace space)
     {
         if (!node.IsLeaf)
             return new(Array.ConvertAll(node.Children, child => Copy(child, space)), space.Generation);
-        var page = Page.Allocate(space, (int)node.Bytes);
-        node.Span.CopyTo(page.Span);
-        return new(page, node.Count, node.Prefix);
+        var source = node.Leaf;
+        var page = Page.Allocate(space, source.Length);
+        source.Span.CopyTo(page.Span);
+        return node.IsCompressed
+            ? new(page, node.Count, node.Prefix, node.Bytes)
+            : new(page, node.Count, node.Prefix) { Marks = node.Marks };
+    }
+
+    private byte[] Expand(in TreeNode leaf)
+    {
+        var records = CompressedLeaves.Expand(leaf);
+        Pin?.ThrowIfDisposed();
+        return records ?? throw new InvalidDataException("a compressed leaf is damaged");
     }
 
     private ref readonly TreeNode LeafAt(int index, out int first, out long bytesBefore)

@@ -17,7 +17,9 @@ internal ref struct Splicer
 
     /// <summary>The new content of the current leaf.</summary>
     private readonly PackedBuffer _records;
+    private readonly RecordTree? _tree;
     private int _recordCount;
+    private bool _hasInserted;
     private TreeBuilder _builder;
     private PackedReader _splices;
     private long _start;
@@ -27,8 +29,8 @@ internal ref struct Splicer
     private Splicer(in Value before, Bytes splices)
     {
         (var nodes, _records) = _scratch ??= ([], new PackedBuffer());
-        _isText = before.Type.IsText;
-        _builder = new(nodes, pages: null, _isText);
+        (_isText, _tree) = (before.Type.IsText, before.Tree);
+        _builder = new(nodes, pages: null, before.Type);
         _count = before.Tree?.Count ?? CountOf(before.Bytes.Span);
         _splices = new PackedReader(splices.Memory);
         Next();
@@ -65,7 +67,7 @@ internal ref struct Splicer
     /// <summary>Cuts a string into a tree.</summary>
     public static RecordTree Chunk(ReadOnlySpan<byte> text, PageSpace? space)
     {
-        var builder = new TreeBuilder([], space is null ? null : new TreePages(space), isText: true);
+        var builder = new TreeBuilder([], space is null ? null : new TreePages(space), DataType.String);
         builder.AddLeaves(text, text.Length, replaced: null, fills: true);
         return Complete(builder, builder.Root()!.Value, isText: true, pin: null);
     }
@@ -85,7 +87,7 @@ internal ref struct Splicer
             return default;
         if (_records.Length <= maxInlineBytes)
             return new Value(before.Type, new Bytes(_records.Written.ToArray()));
-        _builder = new(_builder.Nodes, space is null ? null : new TreePages(space), _isText);
+        _builder = _builder.For(space is null ? null : new TreePages(space));
         AddLeaves(replaced: null, appends);
         return new Value(before.Type, default, Complete(_builder, _builder.Root()!.Value, _isText, pin: null));
     }
@@ -95,7 +97,7 @@ internal ref struct Splicer
         if (space is not null)
         {
             tree = tree.Pages is { IsShared: false } own && own.Space == space ? tree : tree.CopyTo(space);
-            _builder = new(_builder.Nodes, tree.Pages, _isText);
+            _builder = _builder.For(tree.Pages);
             tree.Pages!.Current = null;
         }
 
@@ -143,12 +145,12 @@ internal ref struct Splicer
             _builder.Pages?.RetireAll(node);
         else if (!node.IsLeaf)
             VisitBranch(node, offset, end);
-        else if (node.Bytes > _builder.MaxBytes)
+        else if (node.Bytes > _builder.MaxBytes && !node.IsCompressed)
             VisitLargeRecord(node, offset);
         else
         {
             var appends = _start == _count;
-            Rewrite(node.Span, offset, end);
+            Rewrite(node.IsCompressed ? _tree!.RecordsOf(node).Span : node.Span, offset, end, node.Marks);
             AddLeaves(node, appends);
         }
     }
@@ -170,7 +172,7 @@ internal ref struct Splicer
                     nodes.InsertRange(first, children.AsSpan(0, i));
                     for (offset = next; ++i < children.Length; offset += children[i].Count)
                         Visit(children[i], offset);
-                    _builder.Group(first);
+                    _builder.Group(first, compresses: _hasInserted);
                     return;
                 }
 
@@ -218,13 +220,13 @@ internal ref struct Splicer
     }
 
     /// <summary>Collects the records of a leaf, with the splices that start in it.</summary>
-    private void Rewrite(ReadOnlySpan<byte> leaf, int index, int end)
+    private void Rewrite(ReadOnlySpan<byte> leaf, int index, int end, LeafMarks marks = default)
     {
         var at = 0;
         while (StartsBefore(end))
         {
             var kept = (int)Math.Max(0, _start - index);
-            var keptEnd = Skip(leaf, at, kept);
+            var keptEnd = at == 0 && !_isText ? marks.OffsetOf(leaf, kept) : Skip(leaf, at, kept);
             Add(leaf[at..keptEnd], kept);
             Insert();
             var removed = (int)Math.Min(_end, end) - (index + kept);
@@ -240,6 +242,7 @@ internal ref struct Splicer
     private void Insert()
     {
         Add(_inserted, CountOf(_inserted));
+        _hasInserted |= !_inserted.IsEmpty;
         _inserted = default;
     }
 

@@ -7,17 +7,21 @@ namespace Failover.Core.Store.Trees;
 /// <summary>Makes the nodes of a tree's next version. It reuses those of the previous version that no pin can see.</summary>
 /// <param name="nodes">A stack: the finished children of each branch on the current path.</param>
 /// <param name="pages">Null to leave the previous version intact, and to allocate ordinary arrays.</param>
-internal readonly struct TreeBuilder(List<TreeNode> nodes, TreePages? pages, bool isText)
+internal readonly struct TreeBuilder(List<TreeNode> nodes, TreePages? pages, DataType type)
 {
+    private readonly bool _isText = type.IsText;
     private readonly long _pinned = pages is null ? long.MaxValue : Math.Max(pages.Pinned, pages.Space.Pinned);
 
     public List<TreeNode> Nodes => nodes;
 
     public TreePages? Pages => pages;
 
-    public int MaxBytes => isText ? MaxChunkBytes : MaxLeafBytes;
+    public int MaxBytes => _isText ? MaxChunkBytes : MaxLeafBytes;
 
     private long Generation => pages?.Space.Generation ?? 0;
+
+    /// <summary>The same builder for another owner of the pages.</summary>
+    public TreeBuilder For(TreePages? owner) => new(nodes, owner, type);
 
     /// <summary>The children of a branch, in an array that may be changed.</summary>
     public (TreeNode[] Children, long Generation) Own(in TreeNode branch) =>
@@ -42,7 +46,7 @@ internal readonly struct TreeBuilder(List<TreeNode> nodes, TreePages? pages, boo
         var target = fills ? MaxBytes : records.Length / ((records.Length / (MaxBytes + 1)) + 1);
         while (records.Length > MaxBytes && count > 1)
         {
-            var (length, taken) = isText ? (target, target) : Cut(records, target);
+            var (length, taken) = _isText ? (target, target) : Cut(records, target);
             nodes.Add(NewLeaf(records[..length], taken));
             records = records[length..];
             count -= taken;
@@ -59,9 +63,12 @@ internal readonly struct TreeBuilder(List<TreeNode> nodes, TreePages? pages, boo
             : left.Children.Length + right.Children.Length <= MaxChildren / 4 * 3;
 
     /// <summary>Replaces the siblings from <paramref name="first"/> on by their parents.</summary>
-    public void Group(int first)
+    /// <param name="compresses">False after a removal, which has just expanded a leaf that the next one probably needs too.</param>
+    public void Group(int first, bool compresses = true)
     {
         var siblings = CollectionsMarshal.AsSpan(nodes)[first..];
+        if (compresses && type.CompressedBelow > 0 && siblings is [{ IsLeaf: true }, ..])
+            siblings = siblings[..CompressRuns(siblings)];
         siblings = siblings[..MergeSmall(siblings)];
         var parents = (siblings.Length + MaxChildren - 1) / MaxChildren;
         for (var i = 0L; i < parents; i++)
@@ -96,6 +103,7 @@ internal readonly struct TreeBuilder(List<TreeNode> nodes, TreePages? pages, boo
 
     private bool IsReusable(in TreeNode leaf, int length) =>
         leaf.Generation > _pinned
+        && !leaf.IsCompressed
         && length > 0
         && PagePool.CapacityFor(length) == PagePool.CapacityFor((int)leaf.Bytes);
 
@@ -105,7 +113,51 @@ internal readonly struct TreeBuilder(List<TreeNode> nodes, TreePages? pages, boo
     private TreeNode Fill(in Page page, ReadOnlySpan<byte> records, int count)
     {
         records.CopyTo(page.Span);
-        return new(page, count, isText ? 0 : TreeNode.PrefixOf(Leaves.First(records)));
+        return Marked(page, count, _isText ? 0 : TreeNode.PrefixOf(Leaves.First(records)));
+    }
+
+    /// <summary>A leaf outside of a replica's map dies with its batch, so marks would not pay.</summary>
+    private TreeNode Marked(in Page page, int count, ulong prefix) =>
+        new(page, count, prefix) { Marks = pages is null || _isText ? default : LeafMarks.Of(page.Span) };
+
+    /// <summary>The last leaf that could be compressed is left as it is, because records are appended to it.</summary>
+    /// <inheritdoc cref="MergeSmall"/>
+    private int CompressRuns(Span<TreeNode> leaves)
+    {
+        var (count, runStart, runBytes) = (0, 0, 0L);
+        for (var i = 0; i < leaves.Length; i++)
+        {
+            var leaf = leaves[count++] = leaves[i];
+            var isCold = i + 1 < leaves.Length && leaves[i + 1].Prefix < type.CompressedBelow;
+            if (!isCold || leaf.Bytes > MaxLeafBytes)
+            {
+                (runStart, runBytes) = (count, 0);
+            }
+            else if ((runBytes += leaf.Bytes) >= CompressedLeaves.MinRunBytes)
+            {
+                leaves[runStart] = Compress(leaves[runStart..count]);
+                (count, runStart, runBytes) = (runStart + 1, runStart + 1, 0);
+            }
+        }
+
+        return count;
+    }
+
+    private TreeNode Compress(ReadOnlySpan<TreeNode> run)
+    {
+        Span<byte> records = stackalloc byte[CompressedLeaves.MaxRunBytes];
+        Span<byte> compressed = stackalloc byte[CompressedLeaves.MaxBytes];
+        var (length, count) = (0, 0);
+        foreach (ref readonly var leaf in run)
+        {
+            leaf.Span.CopyTo(records[length..]);
+            (length, count) = (length + (int)leaf.Bytes, count + leaf.Count);
+            pages?.Retire(leaf.Leaf);
+        }
+
+        var page = Page.Allocate(pages?.Space, CompressedLeaves.Compress(records[..length], compressed));
+        compressed[..page.Length].CopyTo(page.Span);
+        return new(page, count, run[0].Prefix, length);
     }
 
     /// <returns>The number of nodes that are left.</returns>
@@ -136,6 +188,6 @@ internal readonly struct TreeBuilder(List<TreeNode> nodes, TreePages? pages, boo
         right.Span.CopyTo(page.Span[(int)left.Bytes..]);
         pages?.Retire(left.Leaf);
         pages?.Retire(right.Leaf);
-        return new(page, left.Count + right.Count, left.Prefix);
+        return Marked(page, left.Count + right.Count, left.Prefix);
     }
 }

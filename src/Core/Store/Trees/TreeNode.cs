@@ -7,9 +7,12 @@ namespace Failover.Core.Store.Trees;
 internal readonly record struct TreeNode
 {
     private const int Branch = -1;
+    private const int Compressed = 1 << 30;
 
     /// <summary>A leaf's array, or a branch's children.</summary>
     private readonly object _content;
+
+    /// <summary>A leaf's offset, which may have the flag <see cref="Compressed"/>, or <see cref="Branch"/>.</summary>
     private readonly int _offset;
 
     /// <param name="prefix">See <see cref="Prefix"/>.</param>
@@ -22,6 +25,11 @@ internal readonly record struct TreeNode
             leaf.Generation,
             prefix
         );
+
+    /// <summary>A leaf in the layout of <see cref="CompressedLeaves"/>.</summary>
+    /// <param name="bytes">The length of its records.</param>
+    public TreeNode(in Page leaf, int count, ulong prefix, long bytes)
+        : this(leaf, count, prefix) => (_offset, Bytes) = (leaf.Offset | Compressed, bytes);
 
     /// <summary>A branch whose totals are known.</summary>
     public TreeNode(TreeNode[] children, long generation, int count, long bytes) =>
@@ -44,7 +52,7 @@ internal readonly record struct TreeNode
     /// <summary>The number of records.</summary>
     public int Count { get; }
 
-    /// <summary>The total length of the leaves.</summary>
+    /// <summary>The total length of the records, before any compression.</summary>
     public long Bytes { get; }
 
     /// <inheritdoc cref="Page.Generation"/>
@@ -53,14 +61,38 @@ internal readonly record struct TreeNode
     /// <summary>The start of the first record, so that most comparisons load no leaf. See <see cref="PrefixOf"/>.</summary>
     public ulong Prefix { get; }
 
+    public LeafMarks Marks { get; init; }
+
     public bool IsLeaf => _offset != Branch;
+
+    public bool IsCompressed => _offset >= Compressed;
 
     public TreeNode[] Children => (TreeNode[])_content;
 
-    public Page Leaf => new((byte[])_content, _offset, (int)Bytes, Generation);
+    public Page Leaf
+    {
+        get
+        {
+            var (array, offset) = ((byte[])_content, _offset & ~Compressed);
+            return new(
+                array,
+                offset,
+                IsCompressed ? CompressedLeaves.LengthOf(array.AsSpan(offset)) : (int)Bytes,
+                Generation
+            );
+        }
+    }
 
+    /// <summary>Bytes that begin with the leaf's first record, even if it is compressed.</summary>
+    public ReadOnlyMemory<byte> Start =>
+        IsCompressed && Leaf is var page
+            ? page.Array.AsMemory(page.Offset, page.Length)[CompressedLeaves.HeaderBytes..]
+            : Memory;
+
+    /// <summary>The records of a leaf that is not compressed.</summary>
     public ReadOnlySpan<byte> Span => new((byte[])_content, _offset, (int)Bytes);
 
+    /// <inheritdoc cref="Span"/>
     public ReadOnlyMemory<byte> Memory => new((byte[])_content, _offset, (int)Bytes);
 
     /// <summary>The first eight bytes, padded with zeros. Records whose prefixes differ compare like their prefixes.</summary>

@@ -59,10 +59,7 @@ internal sealed class RandomEdits(Random random, Keyspace keys)
         var size = random.Next(8) == 0 ? 150 : 3;
         var start = random.Next(before.Elements.Count + 1);
         var removed = Math.Min(before.Elements.Count - start, random.Next(60) == 0 ? int.MaxValue : random.Next(size));
-        (string, string)[] added =
-        [
-            .. Enumerable.Range(0, random.Next(size + 1)).Select(_ => ($"n{random.Next(2_000)}", Text())),
-        ];
+        (string, string)[] added = [.. Enumerable.Range(0, random.Next(size + 1)).Select(_ => (Name(key), Text()))];
         var (kept, gone) = (before.Elements.RemoveRange(start, removed), before.Elements.GetRange(start, removed));
         var after = before.Type switch
         {
@@ -72,6 +69,13 @@ internal sealed class RandomEdits(Random random, Keyspace keys)
         };
         return after.IsEmpty ? null : before with { Elements = after };
     }
+
+    /// <summary>Some keys have nearly only integers, of any width. Others that look like one must stay text.</summary>
+    private string Name(Bytes key) =>
+        key.Span[^1] % 2 == 0 ? $"n{random.Next(2_000)}"
+        : random.Next(1_000) == 0 ? random.GetItems(["-0", "+1", "01", " 1", "9223372036854775808"], 1)[0]
+        : random.Next(200) == 0 ? $"{random.GetItems([long.MinValue, long.MaxValue, 1L << 31, -129, 128], 1)[0]}"
+        : $"{random.Next(-1_000, 1_000)}";
 
     private string Text() =>
         new((char)random.Next('a', 'z'), random.Next(100) == 0 ? random.Next(12_000) : random.Next(1, 60));
