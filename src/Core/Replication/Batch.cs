@@ -16,7 +16,7 @@ internal sealed class Batch
     [ThreadStatic]
     private static Batch? _spare;
 
-    private readonly PackedBuffer _replies = new();
+    private readonly PackedBuffer _replies = new() { IsPooled = true };
     private Position _next;
     private long _wallOffset;
 

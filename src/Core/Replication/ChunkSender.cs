@@ -6,6 +6,9 @@ namespace Failover.Core.Replication;
 /// </summary>
 internal sealed class ChunkSender(ReplicaContext context, PendingRequests requests, FollowerSet followers)
 {
+    /// <summary>How long a write may hold up later ones. It is the time that two chunks take at 100 Mbit/s.</summary>
+    private static readonly TimeSpan MaxDelay = TimeSpan.FromMilliseconds(20);
+
     /// <summary>Kept until it is committed.</summary>
     private ChunkedEntry? _entry;
     private long _lastId;
@@ -19,7 +22,7 @@ internal sealed class ChunkSender(ReplicaContext context, PendingRequests reques
         _entry is { At: null } entry && !followers.All.Any(follower => IsAwaited(entry, follower)) ? entry : null;
 
     public bool IsLarge(ReplicaInput.Write write) =>
-        write.Command.Size > 2 * context.Options.PartBytes && !IsAnswered(write);
+        write.Command.Size > 2 * context.Options.PartBytes && !IsQuickToSend(write.Command.Size) && !IsAnswered(write);
 
     /// <summary>Starts the next transfer, or extends the current one to further followers.</summary>
     /// <returns>Whether an entry is ready for the log.</returns>
@@ -165,6 +168,13 @@ internal sealed class ChunkSender(ReplicaContext context, PendingRequests reques
         follower is { Counts: true, Removing: false, Progress: Progress.Idle or Progress.Replicating }
         && ProgressOf(entry, follower) is not { GivenUp: true }
         && !HasAll(entry, follower);
+
+    /// <summary>On fast links, chunks would only add round trips.</summary>
+    private bool IsQuickToSend(int bytes) =>
+        bytes <= 2 * context.Options.BatchBytes
+        && followers.All.Where(follower => follower.Counts).Min(follower => (double?)follower.MeasuredBytesPerSecond)
+            * MaxDelay.TotalSeconds
+            >= bytes;
 
     /// <summary>A retry whose result is known logs nothing. Transferring it again would delay other writes until they retry too.</summary>
     private bool IsAnswered(ReplicaInput.Write write) =>

@@ -53,7 +53,7 @@ internal sealed class ChunkProgress(long entry, Instant now)
 /// <summary>A follower's copy of a <see cref="ChunkedEntry"/>.</summary>
 internal sealed class IncomingChunks(long id, int length)
 {
-    private readonly byte[] _record = new byte[length];
+    private readonly byte[] _record = GC.AllocateUninitializedArray<byte>(length);
 
     public long Id => id;
 

@@ -38,7 +38,7 @@ internal sealed class EntryWriter
     /// <summary>Encodes only the command, without a position or a session.</summary>
     public static (byte[] Record, int Length) Draft(Command command)
     {
-        var record = new byte[MaxSizeOf(command, session: null)];
+        var record = GC.AllocateUninitializedArray<byte>(MaxSizeOf(command, session: null));
         var writer = new PackedWriter(record);
         EntryCodec.Write(ref writer, command);
         return (record, writer.Length);
@@ -47,7 +47,7 @@ internal sealed class EntryWriter
     private ArraySegment<byte> Reserve(int bytes)
     {
         if (bytes > PieceBytes)
-            return new byte[bytes];
+            return GC.AllocateUninitializedArray<byte>(bytes);
         if (_piece.Length - _filled < bytes)
             (_piece, _filled) = (GC.AllocateUninitializedArray<byte>(PieceBytes), 0);
         return new(_piece, _filled, bytes);

@@ -140,6 +140,9 @@ internal sealed class Follower(ReplicaId id, long bytesPerSecond)
     /// <summary>The last entry that it does not need.</summary>
     public long UnneededThrough => Snapshot?.At.Sequence ?? Next - 1;
 
+    /// <summary>Its link's recent speed, even above the assumed one. It falls at once and rises slowly; 0 until it is measured.</summary>
+    public double MeasuredBytesPerSecond { get; private set; }
+
     /// <summary>How long the bytes in flight may take to arrive.</summary>
     public TimeSpan TransferTime => TimeFor(BytesInFlight + (Chunks?.InFlight ?? 0));
 
@@ -148,9 +151,12 @@ internal sealed class Follower(ReplicaId id, long bytesPerSecond)
     /// <param name="time">From sending the bytes until their acknowledgement.</param>
     public void MeasureBandwidth(long bytes, TimeSpan time)
     {
+        if (bytes < MinBandwidthSample || time <= TimeSpan.Zero)
+            return;
+        var sample = bytes / time.TotalSeconds;
         // The average keeps one slow reply from counting as a slow link.
-        if (bytes >= MinBandwidthSample && time > TimeSpan.Zero)
-            _bytesPerSecond = Math.Min(bytesPerSecond, (_bytesPerSecond + (bytes / time.TotalSeconds)) / 2);
+        _bytesPerSecond = Math.Min(bytesPerSecond, (_bytesPerSecond + sample) / 2);
+        MeasuredBytesPerSecond = Math.Min(sample, 2 * Math.Max(MeasuredBytesPerSecond, bytesPerSecond));
     }
 
     public void Sent(long through, long bytes, Instant now)

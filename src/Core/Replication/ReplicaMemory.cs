@@ -7,6 +7,7 @@ namespace Failover.Core.Replication;
 internal sealed class ReplicaMemory(ReplicaContext context)
 {
     private const int IdleCompactionSteps = 16;
+    private const int InSyncRetentionDivisor = 64;
     private const long MaxSlack = 4 << 20;
     private const long MaxCatchUpBytes = 256 << 20;
 
@@ -18,7 +19,14 @@ internal sealed class ReplicaMemory(ReplicaContext context)
 
     /// <summary>The log is cut in half at twice this size.</summary>
     public long RetainedLogBytes =>
-        Math.Min(context.Options.RetainedBytes, (_account?.QuotaOf(MemoryUse.Log) ?? long.MaxValue) / 2);
+        Math.Min(
+            context.Options.RetainedBytes / (MayBeBehind ? 1 : InSyncRetentionDivisor),
+            (_account?.QuotaOf(MemoryUse.Log) ?? long.MaxValue) / 2
+        );
+
+    /// <summary>Whether a replica or another site may need old entries. One that is in sync has all committed ones.</summary>
+    private bool MayBeBehind =>
+        context is not { HasView: true, Site: null, Copies: > 0 } || context.View.InSync.Length < context.Copies;
 
     /// <summary>
     /// A follower catches up only if the writes during its snapshot fit into this. The excess over the log's share belongs to the

@@ -44,7 +44,7 @@ internal sealed record ReplicaOptions
     /// <summary>The approximate maximum size of a batch. A single entry may exceed it.</summary>
     public int BatchBytes { get; init; } = 1 << 20;
 
-    /// <summary>The chunk size. A command over twice this size is sent before it is logged, so that it blocks no others.</summary>
+    /// <summary>The chunk size. A command over twice this size is sent before it is logged, unless the links are fast.</summary>
     /// <value>Default 128 KiB: 10 ms at 100 Mbit/s.</value>
     public int PartBytes { get; init; } = 128 * 1024;
 
@@ -73,7 +73,7 @@ internal sealed record ReplicaOptions
     /// <summary>Committed entries kept in memory for lagging replicas. A replica that needs older ones gets a snapshot.</summary>
     public int RetainedEntries { get; init; } = 50_000;
 
-    /// <summary>The same limit in bytes.</summary>
+    /// <summary>The same limit in bytes. A small part of it applies while all copies are in sync.</summary>
     public long RetainedBytes { get; init; } = 64L << 20;
 
     /// <summary>The maximum number of client sessions. The least recently used one is evicted, and its retries are refused.</summary>

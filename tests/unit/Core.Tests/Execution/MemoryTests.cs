@@ -90,6 +90,23 @@ public sealed class MemoryTests : ExecutionStories
         Assert.InRange(_other.UsedByOthers(MemoryUse.Log), 1_000, 3_000);
     }
 
+    [Theory]
+    [InlineData(2, 0, 200)]
+    [InlineData(3, 4_000, 6_000)]
+    public void Old_entries_are_kept_only_while_a_copy_is_out_of_sync(int copies, int min, int max)
+    {
+        Options = Options with { RetainedBytes = 6_400 };
+        GivenExecuting();
+        Step(new ReplicaInput.ViewCommitted(Replica.View!, 1_000, null) { Copies = copies });
+        for (var i = 0; i < 10; i++)
+        {
+            Submits(Put("a", 400));
+            Commits();
+        }
+
+        Assert.InRange(Replica.Data.Log.Bytes, min, max);
+    }
+
     [Fact]
     public void A_snapshot_waits_while_those_of_other_partitions_are_in_flight()
     {

@@ -34,6 +34,29 @@ public sealed class LargeWriteTests : ReplicaStories
         Spelled.Equal([Created(7, 3), Send(B, News(1, Pos(1, 3), 3))], Acks(ReplicaB, 3));
     }
 
+    [Theory]
+    [InlineData(1, false)]
+    [InlineData(90, true)]
+    public void It_is_sent_in_parts_only_if_it_would_hold_up_a_link(int milliseconds, bool isInParts)
+    {
+        const int Bytes = 64 << 10;
+        Options = Options with { PartBytes = Bytes };
+        GivenPrimaryWith(ReplicaB);
+        Step(new ReplicaInput.Write(new(6), new Command.Put("probe", new string('1', Bytes)), null));
+        Flushes();
+        Persisted(1, 2);
+        After(milliseconds);
+        Acks(ReplicaB, 2);
+
+        Step(new ReplicaInput.Write(new(7), new Command.Put("large", new string('1', (2 * Bytes) + 1_000)), null));
+        var effects = Flushes();
+
+        Assert.Equal(
+            (isInParts, !isInParts),
+            (Parts(effects).Length > 0, effects.OfType<ReplicaEffect.Append>().Any())
+        );
+    }
+
     [Fact]
     public void A_follower_puts_it_together_and_stores_it()
     {
