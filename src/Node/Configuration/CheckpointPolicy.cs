@@ -9,13 +9,19 @@ namespace Failover.Node.Configuration;
 internal readonly record struct CheckpointPolicy(long? Limit)
 {
     private const long AutoBytes = 64 << 20;
+    private const long LargeEntryBytes = 32 << 10;
     private const long MinReclaimedBytes = 1 << 20;
 
     /// <summary>The log that any replica may pin, however little data it has.</summary>
     public long PinnedLogBytes => 2 * (Limit ?? AutoBytes);
 
-    public long IntervalFor(long dataBytes) =>
-        Math.Clamp(dataBytes / 2, (Limit ?? AutoBytes) / 4, Limit ?? long.MaxValue);
+    /// <param name="entryBytes">The mean size of the entries since the last snapshot. Large ones replay as fast as a snapshot loads.</param>
+    public long IntervalFor(long dataBytes, long entryBytes = 0) =>
+        Math.Clamp(
+            dataBytes / 2,
+            entryBytes < LargeEntryBytes ? (Limit ?? AutoBytes) / 4 : Limit ?? (PinnedLogBytes / 4 * 3),
+            Limit ?? long.MaxValue
+        );
 
     /// <summary>Whether enough data was deleted to replace a snapshot. Deletions write too little log to reach the interval.</summary>
     /// <remarks>Each such snapshot is at most half as large as the previous one, so together they cost less than the first.</remarks>

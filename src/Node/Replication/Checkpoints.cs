@@ -16,6 +16,9 @@ internal sealed class Checkpoints(Replica replica, ReplicaStore store, Checkpoin
     /// </summary>
     private long _snapshotBytes = Math.Max(replica.Size, store.InitialSnapshotBytes);
 
+    /// <summary>The sequence of that snapshot; unknown, and so 0, after a start.</summary>
+    private long _snapshotAt;
+
     private bool IsOversized => CheckpointPolicy.IsOversized(_snapshotBytes, replica.Size);
 
     public void Request()
@@ -26,17 +29,19 @@ internal sealed class Checkpoints(Replica replica, ReplicaStore store, Checkpoin
 
     public void StartIfDue()
     {
-        var isDue =
-            _isRequested || IsOversized || store.LogBytesSinceSnapshot >= _failedAt + policy.IntervalFor(replica.Size);
+        var logged = store.LogBytesSinceSnapshot;
+        var entryBytes = logged / Math.Max(1, replica.Last.Sequence - _snapshotAt);
+        var isDue = _isRequested || IsOversized || logged >= _failedAt + policy.IntervalFor(replica.Size, entryBytes);
         if (!isDue || !replica.Memory.TryStartCheckpoint())
             return;
-        _snapshotBytes = replica.Size;
+        (_snapshotBytes, _snapshotAt) = (replica.Size, replica.Commit);
         store
             .Checkpoint(replica.TakeSnapshot())
             .PipeTo(owner, success: _ => new Ended(null), failure: e => new Ended(e));
     }
 
-    public void OnInstalled(Snapshot snapshot) => _snapshotBytes = snapshot.Entries.Size;
+    public void OnInstalled(Snapshot snapshot) =>
+        (_snapshotBytes, _snapshotAt) = (snapshot.Entries.Size, snapshot.At.Sequence);
 
     public void OnEnded(Ended ended)
     {

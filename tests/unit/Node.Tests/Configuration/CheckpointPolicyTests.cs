@@ -18,6 +18,16 @@ public sealed class CheckpointPolicyTests
         Assert.InRange(written, total, 4 * total);
     }
 
+    [Theory]
+    [InlineData(null, 100, 25)]
+    [InlineData(null, 100_000, 96)]
+    [InlineData(40L << 20, 100_000, 40)]
+    public void Large_entries_may_fill_more_of_the_log_that_a_replica_can_pin(
+        long? limit,
+        long entryBytes,
+        long mebibytes
+    ) => Assert.Equal(mebibytes << 20, new CheckpointPolicy(limit).IntervalFor(50 << 20, entryBytes));
+
     [Fact]
     public void Draining_rewrites_less_than_the_data_and_leaves_a_small_snapshot()
     {
