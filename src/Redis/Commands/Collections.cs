@@ -123,7 +123,7 @@ internal static class Collections
         var cursor = (uint)ScanOptions.ToCursor(args[1]);
         var records = new Stored(context, args[0], type).Records;
         if (records.Count == 0)
-            return ScanOptions.Page(0, []);
+            return ScanOptions.End;
         var options = ScanOptions.Parse(args[2..], hasType: false);
         byte[] from = [.. prefix, 0, 0, 0, 0];
         BinaryPrimitives.WriteUInt32BigEndian(from.AsSpan(prefix.Length), cursor);
@@ -136,23 +136,10 @@ internal static class Collections
         context.Spend(page.Count + (page.Sum(item => (long)item[0].Length) * options.Pattern.Pattern.Length / 1024));
         return ScanOptions.Page(
             end == records.Count ? 0 : BinaryPrimitives.ReadUInt32BigEndian(records[end].Span[prefix.Length..]),
-            page.Where(item => options.Pattern.Matches(item[0].Span)).SelectMany(item => item).Select(Reply.Bulk)
+            context.Aggregate(
+                '*',
+                page.Where(item => options.Pattern.Matches(item[0].Span)).SelectMany(item => item).ToList()
+            )
         );
-    }
-
-    /// <summary>Walks records with their indexes, and accounts for the work on the way.</summary>
-    public static IEnumerable<(int Index, Bytes Record)> Walk(
-        this Context context,
-        RecordSequence records,
-        bool reverse
-    )
-    {
-        var seen = 0;
-        foreach (var record in records.Range(0, records.Count, reverse))
-        {
-            context.Spend((seen % 16 == 0 ? 1 : 0) + (record.Length >> 12));
-            yield return (reverse ? records.Count - 1 - seen : seen, record);
-            seen++;
-        }
     }
 }

@@ -27,6 +27,9 @@ internal sealed record ScanOptions(int Count, Glob Pattern, string? Type)
         return options.IsEmpty ? parsed : throw Errors.Syntax;
     }
 
-    public static Reply Page(ulong next, IEnumerable<Reply> items) =>
-        Reply.Array(Reply.Bulk(next.ToString(CultureInfo.InvariantCulture)), Reply.Array([.. items]));
+    /// <summary>The last page, without items.</summary>
+    public static Reply End => Page(0, Reply.Array());
+
+    public static Reply Page(ulong next, Reply items) =>
+        Reply.Array(Reply.Bulk(next.ToString(CultureInfo.InvariantCulture)), items);
 }

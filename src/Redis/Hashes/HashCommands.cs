@@ -174,7 +174,7 @@ internal static class HashCommands
         var cursor = ScanOptions.ToCursor(args[1]);
         var hash = Hash(context, args[0]);
         if (hash.Size == 0)
-            return ScanOptions.Page(0, []);
+            return ScanOptions.End;
         var options = ScanOptions.Parse(args[2..], hasType: false);
         var (page, next) = (new List<Field>(), 0u);
         if (IsPaged(hash, cursor == 0 ? options.Count : 0))
@@ -182,6 +182,14 @@ internal static class HashCommands
         else
             page.AddRange(HashType.Fields(hash));
         context.Spend(page.Sum(field => (long)field.Name.Length) * options.Pattern.Pattern.Length / 1024);
-        return ScanOptions.Page(next, page.Where(field => options.Pattern.Matches(field.Name.Span)).SelectMany(Pair));
+        page.RemoveAll(field => !options.Pattern.Matches(field.Name.Span));
+        var writer = context.BeginAggregate('*', 2 * page.Count, page.Sum(field => (long)field.Size));
+        foreach (var field in page)
+        {
+            writer.Bulk(field.Name.Span);
+            writer.Bulk(field.Value.Span);
+        }
+
+        return ScanOptions.Page(next, context.EndAggregate(writer));
     }
 }

@@ -36,13 +36,13 @@ internal static class DatabaseCommands
     public static Reply Scan(Context context, ulong cursor, ScanOptions options)
     {
         if (cursor > uint.MaxValue)
-            return ScanOptions.Page(0, []);
+            return ScanOptions.End;
         var next = (uint)cursor;
         var keys = Page(context, ref next, options.Count)
             .Where(item => options.Type is null || item.Value.Type.Name == options.Type)
             .Select(item => Databases.PlainName(item.Key))
             .Where(key => options.Pattern.Matches(key.Span));
-        return ScanOptions.Page(next, keys.Select(Reply.Bulk));
+        return ScanOptions.Page(next, context.Aggregate('*', keys.ToList()));
     }
 
     /// <summary>A page of the committed keys, with the uncommitted changes in its range of hashes.</summary>

@@ -130,13 +130,10 @@ internal static class KeyCommands
         var (cursor, options) = (ScanOptions.ToCursor(args[0]), ScanOptions.Parse(args[1..], hasType: true));
         if (!context.IsInScript)
             return DatabaseCommands.Scan(context, cursor, options);
-        return ScanOptions.Page(
-            0,
-            context
-                .Matching(options.Pattern)
-                .Where(key => options.Type is null || TypeOf(context.Find(key)) == options.Type)
-                .Select(Reply.Bulk)
-        );
+        var keys = context
+            .Matching(options.Pattern)
+            .Where(key => options.Type is null || TypeOf(context.Find(key)) == options.Type);
+        return ScanOptions.Page(0, Reply.Array([.. keys.Select(Reply.Bulk)]));
     }
 
     private static Reply Flush(Context context, DatabaseSet databases)

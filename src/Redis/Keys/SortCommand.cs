@@ -32,7 +32,9 @@ internal static class SortCommand
 
         var elements = Elements(context, args[0]);
         context.Spend(elements.Count * (long)gets.Count);
-        if (by is not { } constant || constant.Span.Contains((byte)'*'))
+        if (isAlpha && by is null)
+            elements.Sort();
+        else if (by is not { } constant || constant.Span.Contains((byte)'*'))
             elements = Sorted(
                 elements,
                 element => by is { } pattern ? Lookup(context, pattern, element) : element,
@@ -43,6 +45,8 @@ internal static class SortCommand
         var page = elements
             .Skip(int.CreateSaturating(offset))
             .Take(limit < 0 ? int.MaxValue : int.CreateSaturating(limit));
+        if (gets is [] && target is null)
+            return context.Aggregate('*', page.ToList());
         var values = page.SelectMany(e => gets.DefaultIfEmpty("#").Select(get => Lookup(context, get, e))).ToList();
         if (target is not { } key)
             return Reply.Array([.. values.Select(value => context.Counted(Reply.BulkOrNull(value)))]);

@@ -1,3 +1,4 @@
+using Failover.Core.Store.Records;
 using Failover.Redis.Commands;
 
 namespace Failover.Redis.Lists;
@@ -153,13 +154,39 @@ internal static class ListCommands
                 );
         }
 
-        var matches = context
-            .Walk(List(context, args[0]).Records, reverse: rank < 0)
-            .Take(Limit(maxLength))
-            .Where(candidate => candidate.Record == element)
+        var matches = IndexesOf(context, List(context, args[0]).Records, element, reverse: rank < 0, Limit(maxLength))
             .Skip(int.CreateSaturating(Math.Abs(rank) - 1))
-            .Select(match => Reply.Integer(match.Index));
+            .Select(index => Reply.Integer(index));
         return count is { } many ? Reply.Array([.. matches.Take(Limit(many))]) : matches.FirstOrDefault(Reply.Null);
+    }
+
+    /// <summary>Searches in place, a block at a time, and accounts for the work on the way.</summary>
+    /// <param name="maxLength">The number of elements to compare.</param>
+    private static IEnumerable<int> IndexesOf(
+        Context context,
+        RecordSequence list,
+        Bytes element,
+        bool reverse,
+        int maxLength = int.MaxValue
+    )
+    {
+        const int Block = 256;
+        var (matches, seen) = (new List<int>(), 0);
+        Action<Bytes, ReadOnlySpan<byte>> compare = (wanted, record) =>
+        {
+            if (record.Length == wanted.Length && record.SequenceEqual(wanted.Span))
+                matches.Add(reverse ? list.Count - 1 - seen : seen);
+            seen++;
+        };
+        while (Math.Min(Block, Math.Min(list.Count, maxLength) - seen) is > 0 and var count)
+        {
+            var start = reverse ? list.Count - seen - count : seen;
+            context.Spend((count / 64) + (list.BytesAround(start, start + count) >> 12));
+            list.ForEach(start, start + count, reverse, element, compare);
+            foreach (var index in matches)
+                yield return index;
+            matches.Clear();
+        }
     }
 
     /// <summary>Zero stands for no limit.</summary>
@@ -179,10 +206,8 @@ internal static class ListCommands
     private static Reply Insert(Context context, ReadOnlySpan<Bytes> args)
     {
         var (isAfter, list) = (args[1].Choose("AFTER"u8, "BEFORE"u8), List(context, args[0]));
-        foreach (var (index, element) in context.Walk(list.Records, reverse: false))
+        foreach (var index in IndexesOf(context, list.Records, args[2], reverse: false))
         {
-            if (element != args[2])
-                continue;
             var edit = list.Edit();
             edit.Insert(isAfter ? index + 1 : index, context.Checked(args[3]));
             return Reply.Integer(list.Save(edit, "linsert").Count);
@@ -195,8 +220,7 @@ internal static class ListCommands
     {
         var (count, list, element) = (args[1].ToNumber(), List(context, args[0]), args[2]);
         var edit = list.Edit();
-        var matches = context.Walk(list.Records, reverse: count < 0).Where(candidate => candidate.Record == element);
-        foreach (var (index, _) in matches.Take(Limit(count)))
+        foreach (var index in IndexesOf(context, list.Records, element, reverse: count < 0).Take(Limit(count)))
             edit.Remove(index);
         return Reply.Integer(list.Count - list.Save(edit, "lrem").Count);
     }

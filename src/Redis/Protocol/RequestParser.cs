@@ -13,7 +13,7 @@ internal sealed class RequestParser(long limit)
     /// <summary>Lengths don't count towards the limit, so leading zeros must not fill the buffer.</summary>
     private const int MaxDigits = 20;
 
-    private readonly PackedBuffer _buffer = new(PackedBuffer.PerClient);
+    private readonly PackedBuffer _buffer = new(PackedBuffer.PerClient) { IsPooled = true };
     private readonly List<(int Offset, int Length)> _ranges = [];
     private Bytes[] _words = [];
 

@@ -170,6 +170,13 @@ internal sealed class Dispatcher(RedisServer server, RedisClient client, Pipelin
             return Split(ArgumentParser.Wrap(Copy(request)));
         }
 
+        // As a write, it would wait for the disks.
+        if (spec.Name == "SORT" && !Array.Exists(request[2..].ToArray(), word => word.Is("STORE"u8)))
+        {
+            request = (Bytes[])["SORT_RO", .. request[1..]];
+            spec = CommandTable.Resolve(request);
+        }
+
         var start = pipeline.Units.Length;
         Header(UnitKind.Command).WriteTo(pipeline.Units, request);
         var access =

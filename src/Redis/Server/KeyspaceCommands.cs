@@ -63,7 +63,7 @@ internal sealed class KeyspaceCommands(
         // A partition that was begun is finished, even if another node leads it by now.
         var partition = cursor == 0 ? (ulong)own.FirstOrDefault(int.MaxValue) : cursor >> 32;
         if (partition >= (ulong)formation.Partitions)
-            return ScanOptions.Page(0, []);
+            return ScanOptions.End;
         var page = await formation.Page((int)partition, new(database, (uint)cursor, options.Count));
         var keys = Array.FindAll(page.Keys, key => options.Pattern.Matches(key.Span));
         if (options.Type is { } type)
@@ -80,7 +80,7 @@ internal sealed class KeyspaceCommands(
             page.Next != 0
                 ? (partition << 32) + page.Next
                 : (ulong)Array.Find(own, next => next > (int)partition) << 32,
-            keys.Select(Reply.Bulk)
+            Reply.Strings(keys)
         );
     }
 

@@ -47,6 +47,9 @@ internal sealed class Pipeline(RedisServer server, RedisClient client, Action wa
         public CommandUnitReply Remote;
         public Call Call;
 
+        /// <summary>The array with the replies of a local read that ends with this slot. It is reused once they are written.</summary>
+        public byte[]? Buffer;
+
         /// <summary>Runs on the thread pool, after all earlier slots.</summary>
         public Func<Task<Reply>>? Task;
 
@@ -55,7 +58,7 @@ internal sealed class Pipeline(RedisServer server, RedisClient client, Action wa
     }
 
     /// <summary>Write a unit here, then call <see cref="AddUnit"/>.</summary>
-    public PackedBuffer Units { get; } = new(PackedBuffer.PerClient);
+    public PackedBuffer Units { get; } = new(PackedBuffer.PerClient) { IsPooled = true };
 
     public CallTracker Calls { get; } = new(server.Statistics);
 
@@ -106,7 +109,9 @@ internal sealed class Pipeline(RedisServer server, RedisClient client, Action wa
             {
                 output.Add(slot.Remote.Body.Span);
                 server.Complete(slot.Remote, client);
-                slot.Remote = default;
+                if (slot.Buffer is { } buffer)
+                    LargeBuffers.Return(buffer);
+                (slot.Remote, slot.Buffer) = (default, null);
             }
 
             Calls.End(slot.Call, output.Written.Span[start..], _slots.Count);
@@ -181,9 +186,17 @@ internal sealed class Pipeline(RedisServer server, RedisClient client, Action wa
         }
 
         if (isReadOnly && server.Formation.TryRead(partition, new Bytes(payload.Written)) is { } replies)
-            Answer(partition, end, replies.Memory, null);
+        {
+            if (
+                Answer(partition, end, replies.Memory, null) is { } last
+                && MemoryMarshal.TryGetArray(replies.Memory, out var slice)
+            )
+                Slots[last].Buffer = slice.Array;
+        }
         else
+        {
             Forward(partition, end, new Command.Execute(payload.Take(), isReadOnly));
+        }
     }
 
     private void Forward(int partition, int end, Command.Execute request)
@@ -200,19 +213,22 @@ internal sealed class Pipeline(RedisServer server, RedisClient client, Action wa
             server.Formation.Submit(partition, request, done, request.IsReadOnly ? null : client.Presence.OfPipeline);
     }
 
-    private void Answer(int partition, int end, ReadOnlyMemory<byte> replies, Failure? failure)
+    /// <returns>The last slot that it has answered; null if a reply has messages, which subscribers may keep.</returns>
+    private int? Answer(int partition, int end, ReadOnlyMemory<byte> replies, Failure? failure)
     {
-        foreach (ref var slot in Slots[_head..end])
+        var (last, hasMessages) = (default(int?), false);
+        for (var i = _head; i < end && (failure is not null || !replies.IsEmpty); i++)
         {
-            if (failure is null && replies.IsEmpty)
-                return;
+            ref var slot = ref Slots[i];
             if (slot.IsAnswered || slot.Partition != partition)
                 continue;
             slot.Remote = failure is null
                 ? CommandUnitReply.Take(ref replies)
                 : CommandUnitReply.Of(Reply.Error(failure.Error(slot.Access != Access.Read)));
-            slot.IsAnswered = true;
+            (slot.IsAnswered, last, hasMessages) = (true, i, hasMessages || slot.Remote.Words.Length > 0);
         }
+
+        return hasMessages ? null : last;
     }
 
     private void RunAlone(int index, int partition)

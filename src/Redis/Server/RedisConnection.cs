@@ -25,7 +25,7 @@ internal sealed class RedisConnection : IClientProtocol, IThreadPoolWorkItem
     private readonly Pipeline _pipeline;
     private readonly Dispatcher _dispatcher;
     private readonly Queue<byte[]> _backlog = new();
-    private readonly PackedBuffer _output = new(PackedBuffer.PerClient);
+    private readonly PackedBuffer _output = new(PackedBuffer.PerClient) { IsPooled = true };
     private RequestParser _parser;
     private long _backlogBytes;
     private int _sent;

@@ -18,9 +18,9 @@ internal static class SetCommands
         new("SMEMBERS", 2, Traits.Key, Members),
         new("SRANDMEMBER", -2, Traits.Key, Pick),
         new("SSCAN", -3, Traits.Key, (c, a) => c.Scan(a, DataType.UnorderedSet, [], r => [SetType.MemberOf(r)])),
-        new("SUNION", -2, Traits.Key, (c, a) => ToReply(c, Union(c, Sets(c, a)))),
-        new("SINTER", -2, Traits.Key, (c, a) => ToReply(c, Intersection(c, Sets(c, a)))),
-        new("SDIFF", -2, Traits.Key, (c, a) => ToReply(c, Difference(c, Sets(c, a)))),
+        new("SUNION", -2, Traits.Key, (c, a) => Combine(c, a, Union, (all, more) => all.UnionWith(more))),
+        new("SINTER", -2, Traits.Key, (c, a) => Combine(c, a, Intersection, (all, more) => all.IntersectWith(more))),
+        new("SDIFF", -2, Traits.Key, (c, a) => Combine(c, a, Difference, (all, more) => all.ExceptWith(more))),
         new("SUNIONSTORE", -3, Traits.WritesKey, (c, a) => Store(c, a[0], Union(c, Sets(c, a[1..])), "sunionstore")),
         new("SINTERSTORE", -3, Traits.WritesKey, (c, a) =>
             Store(c, a[0], Intersection(c, Sets(c, a[1..])), "sinterstore")
@@ -109,15 +109,45 @@ internal static class SetCommands
     private static Reply Members(Context context, ReadOnlySpan<Bytes> args)
     {
         var set = Set(context, args[0]).Records;
+        if (set.Integers is { } integers)
+            return InNumericOrder(context, integers.ToArray());
         return SetType.IsUnordered(set)
             ? context.Aggregate('~', set, (0, set.Count, false), (to, record) => to.Bulk(SetType.MemberOf(record)))
             : ToReply(context, SetType.Members(set));
     }
 
+    /// <param name="combineIntegers">The same operation, for sets that are all packed.</param>
+    private static Reply Combine(
+        Context context,
+        ReadOnlySpan<Bytes> keys,
+        Func<Context, RecordSequence[], IEnumerable<Bytes>> combine,
+        Action<HashSet<long>, long[]> combineIntegers
+    )
+    {
+        var sets = Sets(context, keys);
+        if (Array.Exists(sets, set => set.Integers is null))
+            return ToReply(context, combine(context, sets));
+        context.Spend(sets.Sum(set => (long)set.Count) / 16);
+        var result = new HashSet<long>(sets[0].Integers!.Value.ToArray());
+        foreach (var set in sets.AsSpan(1))
+            combineIntegers(result, set.Integers!.Value.ToArray());
+        return InNumericOrder(context, [.. result]);
+    }
+
+    private static Reply InNumericOrder(Context context, long[] members)
+    {
+        Array.Sort(members);
+        var writer = context.BeginAggregate('~', members.Length, (long)members.Length * IntegerSet.MaxDigits);
+        Span<byte> text = stackalloc byte[IntegerSet.MaxDigits];
+        foreach (var member in members)
+            writer.Bulk(IntegerSet.Format(member, text));
+        return context.EndAggregate(writer);
+    }
+
     private static IEnumerable<Bytes> Union(Context context, RecordSequence[] sets)
     {
         context.Spend(sets.Sum(set => (long)set.Count));
-        return sets.SelectMany(SetType.Members).Distinct();
+        return sets.SelectMany(InReplyOrder).Distinct().Select(SetType.MemberOf);
     }
 
     private static IEnumerable<Bytes> Intersection(Context context, RecordSequence[] sets)
@@ -125,26 +155,31 @@ internal static class SetCommands
         sets = [.. sets.OrderBy(set => set.Count)];
         var (smallest, others) = (sets[0], sets[1..]);
         context.Spend((long)smallest.Count * sets.Length);
-        var records = SetType.IsUnordered(smallest) ? smallest.All : SetType.Members(smallest).Select(SetType.RecordOf);
-        return records.Where(IsInOthers).Select(SetType.MemberOf);
-
-        bool IsInOthers(Bytes record)
-        {
-            foreach (var set in others)
-            {
-                if (!SetType.Contains(set, record, out _))
-                    return false;
-            }
-
-            return true;
-        }
+        return Filter(smallest, others, isInOthers: true);
     }
 
     private static IEnumerable<Bytes> Difference(Context context, RecordSequence[] sets)
     {
         context.Spend((long)sets[0].Count * sets.Length);
-        return SetType.Members(sets[0]).Where(member => !sets.Skip(1).Any(set => Contains(set, member)));
+        return Filter(sets[0], sets[1..], isInOthers: false);
     }
+
+    /// <summary>The members that are in all of the other sets, or in none.</summary>
+    private static IEnumerable<Bytes> Filter(RecordSequence set, RecordSequence[] others, bool isInOthers)
+    {
+        foreach (var record in InReplyOrder(set))
+        {
+            var passed = 0;
+            while (passed < others.Length && SetType.Contains(others[passed], record, out _) == isInOthers)
+                passed++;
+            if (passed == others.Length)
+                yield return SetType.MemberOf(record);
+        }
+    }
+
+    /// <summary>The records of a set.</summary>
+    private static IEnumerable<Bytes> InReplyOrder(RecordSequence set) =>
+        SetType.IsUnordered(set) ? set.All : SetType.Members(set).Select(SetType.RecordOf);
 
     private static Reply ToReply(Context context, IEnumerable<Bytes> members) =>
         context.Aggregate('~', members.ToList());

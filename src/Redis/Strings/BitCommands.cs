@@ -1,4 +1,5 @@
 using System.Numerics.Tensors;
+using System.Runtime.InteropServices;
 using Failover.Redis.Commands;
 
 namespace Failover.Redis.Strings;
@@ -84,11 +85,16 @@ internal static class BitCommands
             return Reply.Integer(0);
         var (first, last) = ((int)(start >> 3), (int)((end - 1) >> 3));
         context.Spend((last - first) >> 11);
-        var count = value.Chunks(first, last + 1).Sum(chunk => TensorPrimitives.PopCount(chunk.Span));
+        var count = value.Chunks(first, last + 1).Sum(chunk => PopCount(chunk.Span));
         var before = value.Slice(first, 1).Span[0] >> (8 - (int)(start & 7));
         var after = value.Slice(last, 1).Span[0] & (0x7F >> (int)((end - 1) & 7));
         return Reply.Integer(count - int.PopCount(before) - int.PopCount(after));
     }
+
+    /// <summary>Counting in words is many times faster than in bytes.</summary>
+    private static long PopCount(ReadOnlySpan<byte> bytes) =>
+        TensorPrimitives.PopCount(MemoryMarshal.Cast<byte, ulong>(bytes))
+        + TensorPrimitives.PopCount(bytes[(bytes.Length & ~7)..]);
 
     private static Reply Position(Context context, ReadOnlySpan<Bytes> args)
     {

@@ -9,6 +9,33 @@ public sealed class SameAsRedisTests(RedisAndNode servers) : IClassFixture<Redis
 
     public void Dispose() => _used.ForEach(used => used.Dispose());
 
+    /// <summary>Their buffers are reused, also between connections.</summary>
+    [RealRedisTheory]
+    [InlineData(120_000)]
+    [InlineData(500_000)]
+    public async Task Large_values_in_a_pipeline_keep_their_content(int maxBytes)
+    {
+        var (redis, node) = await servers.Both(_used);
+        var random = new Random(1);
+        string[][] requests =
+        [
+            .. Enumerable
+                .Range(0, 60)
+                .Select(i =>
+                    i < 6 || random.Next(4) == 0
+                        ? ["SET", $"k{i % 6}", random.GetHexString(random.Next(10_000, maxBytes))]
+                        : (string[])["GET", $"k{random.Next(6)}"]
+                ),
+        ];
+
+        foreach (var pipeline in requests.Chunk(10))
+        {
+            await redis.SendAsync(pipeline);
+            await node.SendAsync(pipeline);
+            Assert.True(pipeline.All(_ => redis.Read() == node.Read()));
+        }
+    }
+
     /// <param name="why">The reason.</param>
     /// <param name="requests">The last one is answered differently.</param>
     [RealRedisTheory]
