@@ -1,5 +1,5 @@
 // Ours beside etcd, Redis with Sentinel, and Garnet: the same machine, the same run, the same clients. See docs/reference/performance.md.
-//   dotnet run -c Release --project bench/SideBySide -- [disk|memory|tls|start|restart|footprint|kill|freeze|others]… [--rounds N] [--only NAME]
+//   dotnet run -c Release --project bench/SideBySide -- [disk|memory|commands|tls|start|restart|footprint|kill|freeze|others]… [--rounds N] [--only NAME]
 //   dotnet run -c Release --project bench/SideBySide -- [kill|cut]… --round-trip MS…
 //   dotnet run -c Release --project bench/SideBySide -- queues [--framework NAME…] [--system NAME…] [--jobs N] [--faults K]
 using System.CommandLine;
@@ -50,6 +50,7 @@ command.SetAction(
                 [
                     Measure.Disk,
                     Measure.Memory,
+                    Measure.Commands,
                     Measure.Tls,
                     Measure.Start,
                     Measure.Restart,

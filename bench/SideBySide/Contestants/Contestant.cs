@@ -20,6 +20,9 @@ internal enum Measure
     /// <summary>The workloads beside Redis, with two copies in memory.</summary>
     Memory,
 
+    /// <summary>Every family of commands beside Redis, on small and large values, with two copies on disk.</summary>
+    Commands,
+
     /// <summary>Some of the workloads on disk, with TLS for clients and between servers.</summary>
     Tls,
 

@@ -17,6 +17,8 @@ internal sealed record Throughput(double PerSecond, TimeSpan P99, double Generat
 /// <param name="suffix">Commands that end each batch, such as <c>WAIT</c>.</param>
 internal sealed class LoadGenerator(Workload workload, int port, params string[][] suffix)
 {
+    private const int MaxPrimedKeys = 10_000;
+
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan Stall = TimeSpan.FromMilliseconds(3);
 
@@ -29,7 +31,7 @@ internal sealed class LoadGenerator(Workload workload, int port, params string[]
     private readonly ArrayBufferWriter<byte> _batch = new();
     private long _sent;
 
-    /// <summary>The first run lasts until it has used every key.</summary>
+    /// <summary>The first run lasts until it has used every key, up to a limit.</summary>
     public Throughput Run(TimeSpan duration)
     {
         var connections = new Dictionary<Socket, Connection>();
@@ -74,7 +76,7 @@ internal sealed class LoadGenerator(Workload workload, int port, params string[]
         var (clock, cpu) = (Stopwatch.StartNew(), Environment.CpuUsage.TotalTime);
         foreach (var connection in connections.Values)
             Send(connection);
-        while (clock.Elapsed < duration || _sent < workload.Keys || latencies.Count == 0)
+        while (clock.Elapsed < duration || _sent < Math.Min(workload.Keys, MaxPrimedKeys) || latencies.Count == 0)
         {
             Await(connections.Keys, ready, prompter);
             foreach (var socket in ready)

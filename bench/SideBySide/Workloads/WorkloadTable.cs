@@ -1,4 +1,6 @@
+using System.Net;
 using Failover.Bench.SideBySide.Contestants;
+using Failover.Fixtures;
 using Failover.Formation;
 
 namespace Failover.Bench.SideBySide.Workloads;
@@ -23,14 +25,22 @@ internal static class WorkloadTable
         await JitWarmUp.Run(ours.Processes, () => Task.Run(() => warmUp.Run(2 * Round), stop));
         new LoadGenerator(Workload.All[0], theirPort).Run(Round);
 
+        foreach (var port in measure == Measure.Commands ? [ourPort, theirPort] : (int[])[])
+        {
+            using var server = await RedisConversation.With(new IPEndPoint(IPAddress.Loopback, port));
+            await CommandFamilies.Load(server);
+        }
+
         Console.WriteLine($"\n{measure}, {rounds} rounds, {await redis.Version(stop)}\n");
         Console.WriteLine("| workload | ours, ops/s | p99 | Redis, ops/s | p99 | ratio | generator CPU |");
         Console.WriteLine("| :--- | ---: | ---: | ---: | ---: | ---: | ---: |");
-        foreach (
-            var workload in (tls is null ? Workload.All : Workload.WithTls).Where(w =>
-                w.Name.Contains(only, StringComparison.OrdinalIgnoreCase)
-            )
-        )
+        var workloads = measure switch
+        {
+            Measure.Tls => Workload.WithTls,
+            Measure.Commands => CommandFamilies.All,
+            _ => Workload.All,
+        };
+        foreach (var workload in workloads.Where(w => w.Name.Contains(only, StringComparison.OrdinalIgnoreCase)))
         {
             var (us, them) = (
                 new LoadGenerator(workload, workload.IsAtStandby ? ours.Port(ours.StandbyOf(primary)) : ourPort),
