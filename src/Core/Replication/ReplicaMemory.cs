@@ -26,7 +26,8 @@ internal sealed class ReplicaMemory(ReplicaContext context)
 
     /// <summary>Whether a replica or another site may need old entries. One that is in sync has all committed ones.</summary>
     private bool MayBeBehind =>
-        context is not { HasView: true, Site: null, Copies: > 0 } || context.View.InSync.Length < context.Copies;
+        context is not { HasView: true, Site: null, Copies: > 0 }
+        || context.View.InSync.Length < Math.Max(context.Copies, context.View.Placement.Length);
 
     /// <summary>
     /// A follower catches up only if the writes during its snapshot fit into this. The excess over the log's share belongs to the

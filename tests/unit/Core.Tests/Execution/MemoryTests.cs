@@ -91,13 +91,15 @@ public sealed class MemoryTests : ExecutionStories
     }
 
     [Theory]
-    [InlineData(2, 0, 200)]
-    [InlineData(3, 4_000, 6_000)]
-    public void Old_entries_are_kept_only_while_a_copy_is_out_of_sync(int copies, int min, int max)
+    [InlineData(2, false, 0, 200)]
+    [InlineData(3, false, 4_000, 6_000)]
+    [InlineData(2, true, 4_000, 6_000)]
+    public void Old_entries_are_kept_only_while_a_copy_is_out_of_sync(int copies, bool isMoving, int min, int max)
     {
         Options = Options with { RetainedBytes = 6_400 };
         GivenExecuting();
-        Step(new ReplicaInput.ViewCommitted(Replica.View!, 1_000, null) { Copies = copies });
+        var view = Replica.View! with { Placement = isMoving ? [A, B, C] : [] };
+        Step(new ReplicaInput.ViewCommitted(view, 1_000, null) { Copies = copies });
         for (var i = 0; i < 10; i++)
         {
             Submits(Put("a", 400));
