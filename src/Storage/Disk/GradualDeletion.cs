@@ -15,6 +15,8 @@ internal static partial class GradualDeletion
     /// <summary>Beyond this many files, free space matters more than short pauses.</summary>
     private const int MaxWaiting = 32;
 
+    private const int SetSignal = 10;
+    private const int IgnoredSignal = 23;
     private const int SetLease = 1024;
     private const int WriteLease = 1;
     private const int NoLease = 2;
@@ -84,9 +86,11 @@ internal static partial class GradualDeletion
             || MemoryMarshal.Read<uint>(status[LinkCountOffset..]) > 0;
     }
 
-    /// <summary>Linux grants a write lease only to a file's sole user.</summary>
+    /// <summary>Linux grants a write lease only to a file's sole user. The default signal for a broken lease would end the process.</summary>
     private static bool IsOpenElsewhere(SafeFileHandle file) =>
-        Control(file, SetLease, WriteLease) != 0 || Control(file, SetLease, NoLease) != 0;
+        Control(file, SetSignal, IgnoredSignal) != 0
+        || Control(file, SetLease, WriteLease) != 0
+        || Control(file, SetLease, NoLease) != 0;
 
     [LibraryImport("libc", EntryPoint = "statx", StringMarshalling = StringMarshalling.Utf8)]
     private static partial int GetStatus(SafeFileHandle file, string path, int flags, uint fields, Span<byte> status);
