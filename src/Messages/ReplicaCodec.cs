@@ -40,6 +40,7 @@ internal static class ReplicaCodec
                     From = CommandCodec.ToWire(m.From),
                     Through = m.Through,
                     PlacedAt = m.PlacedAt,
+                    PauseTicks = m.Pause.Ticks,
                     Run = m.Run.Value,
                 };
                 break;
@@ -140,6 +141,7 @@ internal static class ReplicaCodec
             {
                 Run = new(wire.Ack.Run),
                 PlacedAt = wire.Ack.PlacedAt,
+                Pause = new(wire.Ack.PauseTicks),
             },
             ReplicaEnvelopePb.MessageOneofCase.Attach => new ReplicaMessage.Attach(
                 epoch,

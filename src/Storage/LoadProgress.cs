@@ -30,7 +30,7 @@ internal sealed class LoadProgress(MemoryBudget budget)
         {
             var data = (long)(_heapLimit / (Fraction > 0 ? Fraction : 0.5));
             return $"its data does not fit into this process's {_heapLimit >> 20} MiB of heap. The node needs about {(data + (data / 2)) >> 20} MiB to start, "
-                + $"and {MemoryBudget.TotalFor(data) >> 20} MiB to accept new data; in a container, the heap is 75% of the memory limit. No data was lost";
+                + $"and {budget.TotalFor(data) >> 20} MiB to accept new data; in a container, the heap is 75% of the memory limit. No data was lost";
         }
     }
 

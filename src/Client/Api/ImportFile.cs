@@ -30,12 +30,9 @@ internal sealed class ImportFile : IDisposable
     /// <summary>Copies the input to a temporary file, and closes it.</summary>
     public static async Task<ImportFile> CopyAsync(Stream input, string name, CancellationToken cancel)
     {
-        var path = Path.Combine(Path.GetTempPath(), $"failover-import-{Guid.NewGuid():N}");
-        var copy = PrivateFiles.Open(path, FileMode.CreateNew, FileShare.Delete);
+        var copy = PrivateFiles.OpenTemporary(Path.GetTempPath(), "failover-import");
         try
         {
-            // The open file stays usable, and a killed import leaves no data behind.
-            File.Delete(path);
             // A read from an idle pipe ignores the cancellation token.
             await input.CopyToAsync(copy, cancel).WaitAsync(cancel);
             await input.DisposeAsync();

@@ -7,6 +7,18 @@ internal sealed class MemoryAccount(NodeMemory node, Action closed) : IDisposabl
 
     public NodeMemory Node => node;
 
+    /// <summary>Its part of <see cref="NodeMemory.Reserved"/>.</summary>
+    public long Reserved
+    {
+        get;
+        set
+        {
+            if (value != field)
+                node.Reserve(value - field);
+            field = value;
+        }
+    }
+
     public long UsedByOthers(MemoryUse use) => node.UsedBy(use) - _used[(int)use];
 
     public void Set(MemoryUse use, long bytes)
@@ -28,6 +40,7 @@ internal sealed class MemoryAccount(NodeMemory node, Action closed) : IDisposabl
     {
         foreach (var use in Enum.GetValues<MemoryUse>())
             Set(use, 0);
+        Reserved = 0;
         closed();
     }
 }

@@ -12,7 +12,7 @@ internal enum MemoryUse
     /// <summary>Overwritten and deleted items that compaction has not freed yet.</summary>
     Garbage,
 
-    /// <summary>A second version of the data, while it is written to disk, sent, received or exported.</summary>
+    /// <summary>The pages that only snapshots keep, and data that is being received or has not been committed yet.</summary>
     Snapshots,
 
     /// <summary>The newest log entries, also during the replay at start-up.</summary>
@@ -37,21 +37,24 @@ internal sealed record MemoryBudget(long Total)
 {
     private const int Parts = 192;
 
+    /// <summary>A standby site loads a copy of a partition beside the data that it replaces, so both must fit.</summary>
+    public bool HasTwoSites { get; init; }
+
     /// <summary>The limit of the managed heap: <c>DOTNET_GCHeapHardLimit</c>, 75% of a container's limit, or the machine's memory.</summary>
     public static MemoryBudget OfProcess => new(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
 
     public long this[MemoryUse use] => Total * PartsOf(use) / Parts;
 
     /// <summary>The smallest total whose soft limit is above this much data.</summary>
-    public static long TotalFor(long dataBytes) => dataBytes * Parts / PartsOf(MemoryUse.Data);
+    public long TotalFor(long dataBytes) => dataBytes * Parts / PartsOf(MemoryUse.Data);
 
-    private static int PartsOf(MemoryUse use) =>
+    private int PartsOf(MemoryUse use) =>
         use switch
         {
-            MemoryUse.Data => 64,
+            MemoryUse.Data => HasTwoSites ? 64 : 100,
             MemoryUse.Reserve => 3,
             MemoryUse.Garbage => 4,
-            MemoryUse.Snapshots => 67,
+            MemoryUse.Snapshots => HasTwoSites ? 67 : 31,
             MemoryUse.Log => 6,
             MemoryUse.Sessions => 4,
             MemoryUse.Watches => 6,

@@ -9,6 +9,7 @@ internal sealed class NodeMemory(MemoryBudget budget, SlabPool? pages = null)
     private volatile ImmutableDictionary<NodeId, long> _peerLimits = ImmutableDictionary<NodeId, long>.Empty;
     private int _replicas;
     private long _forwarded;
+    private long _reserved;
 
     public MemoryBudget Budget => budget;
 
@@ -28,7 +29,32 @@ internal sealed class NodeMemory(MemoryBudget budget, SlabPool? pages = null)
         set => _peerLimits = value;
     }
 
-    /// <summary><see cref="MemoryUse.Data"/> includes the reserve. Of <see cref="MemoryUse.Runtime"/>, only snapshot parts count.</summary>
+    /// <summary>The full size of the checkpoints, transfers and exports that are under way.</summary>
+    public long Reserved => Volatile.Read(ref _reserved);
+
+    /// <summary>The size of the pages that only snapshots keep.</summary>
+    public long KeptBytes => pages?.Pins.KeptBytes ?? 0;
+
+    /// <summary>The memory for a second version of data: the share of snapshots, and what the data does not need yet.</summary>
+    /// <remarks>A node with more data than its limit keeps the whole share, because it must still write checkpoints.</remarks>
+    public long SnapshotCapacity =>
+        budget[MemoryUse.Snapshots] + Math.Max(0, budget[MemoryUse.Data] - UsedBy(MemoryUse.Data));
+
+    /// <summary>How much data from other nodes is held at once, unless a single value is larger.</summary>
+    public long PieceBytes => budget[MemoryUse.Snapshots] / 4;
+
+    /// <summary>By how much the memory that snapshots keep alive may still grow. Negative if it is overdrawn.</summary>
+    public long Headroom =>
+        SnapshotCapacity
+        - UsedBy(MemoryUse.Snapshots)
+        + (budget[MemoryUse.Garbage] - UsedBy(MemoryUse.Garbage))
+        - Math.Max(0, UsedBy(MemoryUse.Log) - budget[MemoryUse.Log])
+        - KeptBytes;
+
+    /// <summary>
+    /// <see cref="MemoryUse.Data"/> includes the reserve, and <see cref="MemoryUse.Snapshots"/> excludes <see cref="KeptBytes"/>. Of
+    /// <see cref="MemoryUse.Runtime"/>, only snapshot parts count.
+    /// </summary>
     public long UsedBy(MemoryUse use) => Volatile.Read(ref _used[(int)use]);
 
     public void Add(MemoryUse use, long bytes) => Interlocked.Add(ref _used[(int)use], bytes);
@@ -61,12 +87,13 @@ internal sealed class NodeMemory(MemoryBudget budget, SlabPool? pages = null)
     }
 
     /// <summary>
-    /// Whether another snapshot fits beside those that are held. Each counts in full, because writes may replace all of its items.
-    /// Snapshots may also use the memory that the data does not need yet, and the first always fits.
+    /// Whether another snapshot may start beside those that are under way. Each counts in full, because writes may replace all of its
+    /// items. The first always may: <see cref="WritePacer"/> keeps it within the budget.
     /// </summary>
-    public bool HasCapacityForSnapshot(long bytes, long held) =>
-        held == 0
-        || held + bytes <= budget[MemoryUse.Snapshots] + Math.Max(0, budget[MemoryUse.Data] - UsedBy(MemoryUse.Data));
+    public bool HasCapacityForSnapshot(long bytes, long held) => held == 0 || held + bytes <= SnapshotCapacity;
+
+    /// <param name="bytes">Negative when the snapshot has ended.</param>
+    public void Reserve(long bytes) => Interlocked.Add(ref _reserved, bytes);
 
     public MemoryAccount OpenAccount()
     {
@@ -81,6 +108,7 @@ internal sealed class NodeMemory(MemoryBudget budget, SlabPool? pages = null)
         var reserve = Math.Max(0, used[(int)MemoryUse.Data] - budget[MemoryUse.Data]);
         used[(int)MemoryUse.Data] -= reserve;
         used[(int)MemoryUse.Reserve] = reserve;
+        used[(int)MemoryUse.Snapshots] += KeptBytes;
         used[(int)MemoryUse.Runtime] = Math.Max(
             0,
             heapBytes - (pages?.FreeBytes ?? 0) - (used.Sum() - used[(int)MemoryUse.Runtime])

@@ -18,18 +18,18 @@ internal static class DivergedEntries
             through: replacedIn > context.Log.Last.Epoch ? replacedIn.Value : context.Epoch
         );
 
-    /// <summary>Sets aside what a snapshot is about to replace.</summary>
-    public static void SetAside(ReplicaContext context, Snapshot replacement)
+    /// <summary>Sets aside what a snapshot with this position and these epochs is about to replace.</summary>
+    public static void SetAside(ReplicaContext context, Position at, ImmutableArray<EpochStart> epochs)
     {
         var log = context.Log;
-        var shared = new ReplicatedLog(replacement.At, replacement.Epochs).SharedWith(log.Epochs, log.Last);
+        var shared = new ReplicatedLog(at, epochs).SharedWith(log.Epochs, log.Last);
         if (context.View.Follows)
         {
             SetAside(context, SiteState.TermOf(shared.Epoch) == 0 ? 0 : shared.Sequence);
             return;
         }
 
-        var replacedIn = replacement.Epochs.FirstOrDefault(e => e.First > shared.Sequence).Epoch;
+        var replacedIn = epochs.FirstOrDefault(e => e.First > shared.Sequence).Epoch;
         if (shared.Sequence < log.Last.Sequence && MayBeAcknowledged(context, shared.Sequence, replacedIn))
             SetAside(context, shared.Sequence);
         if (shared.Sequence < context.Data.Commit)
@@ -62,6 +62,8 @@ internal static class DivergedEntries
         };
         if (tail.Written.Length + tail.Entries.Length > 0)
             context.Emit(new ReplicaEffect.KeepTail(tail));
+        else
+            tail.Final?.Revoke();
     }
 
     /// <summary>A copy of the map with the uncommitted entries applied.</summary>

@@ -14,5 +14,6 @@ internal sealed record DivergedTail(
 )
 {
     /// <summary>The map after all entries, because an edit does not contain the whole value. Null before format 6.</summary>
+    /// <remarks>It pins the replica's pages until the host revokes it.</remarks>
     internal StoredMap? Final { get; init; }
 }

@@ -56,7 +56,11 @@ internal sealed class FollowerSet(ReplicaContext context)
     /// <summary>A node has several followers if it restarted with new data.</summary>
     public Follower[] On(NodeId node) => [.. _followers.Values.Where(f => f.Id.Node == node)];
 
-    public void Forget(Follower follower) => _followers.Remove(follower.Id);
+    public void Forget(Follower follower)
+    {
+        follower.Snapshot = null;
+        _followers.Remove(follower.Id);
+    }
 
     /// <param name="next">The first entry to send them.</param>
     public void AddInSyncReplicas(long next)

@@ -31,10 +31,22 @@ internal sealed class OutgoingSnapshot
 
     public long CurrentBytes { get; private set; }
 
-    public void Advance() => Current = Encode(Current.Index + 1);
+    /// <returns>False if the snapshot has lost its pin.</returns>
+    public bool TryAdvance()
+    {
+        try
+        {
+            Current = Encode(Current.Index + 1);
+            return true;
+        }
+        catch (Exception) when (_snapshot.Entries.IsRevoked)
+        {
+            return false;
+        }
+    }
 
-    /// <summary>The transfer has ended.</summary>
-    public void Unpin() => _snapshot.Entries.Unpin();
+    /// <summary>Frees the pages that it keeps. No further part of the map can be encoded.</summary>
+    public void Unpin() => _snapshot.Entries.Revoke();
 
     private ReplicaMessage.SnapshotPart Encode(int index)
     {
@@ -43,15 +55,7 @@ internal sealed class OutgoingSnapshot
         CurrentBytes = chunk.Length;
         var sessions = hasMore ? [] : NextSessions();
         var isFinal = !hasMore && _next.Session == _snapshot.Sessions.Length;
-        return new ReplicaMessage.SnapshotPart(
-            _epoch,
-            At,
-            index,
-            isFinal,
-            [],
-            isFinal ? _snapshot.Epochs : [],
-            sessions
-        )
+        return new ReplicaMessage.SnapshotPart(_epoch, At, index, isFinal, [], _snapshot.Epochs, sessions)
         {
             Chunk = chunk,
         };

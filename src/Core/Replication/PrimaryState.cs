@@ -91,7 +91,7 @@ internal sealed class PrimaryState
 
     public Instant? StallsAt => _stall?.Since + _context.Timeouts.Stall;
 
-    public Instant? NextDeadline => Instant.Earliest(Writes.NextExpiry, Replicator.NextDeadline);
+    public Instant? NextDeadline => Instant.Earliest(Writes.NextDeadline, Replicator.NextDeadline);
 
     public void Start()
     {
@@ -210,7 +210,7 @@ internal sealed class PrimaryState
         Requests.RejectOldestExpired();
         Writes.RejectOldestExpired();
         Replicator.OnDeadline();
-        if (Writes.MustExpire)
+        if (Writes.MustExpire || Writes.IsPaused)
             Writes.AppendNextBatch();
         TryCommit();
     }

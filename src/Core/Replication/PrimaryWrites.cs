@@ -23,7 +23,12 @@ internal sealed class PrimaryWrites(ReplicaContext context, PrimaryState primary
     /// <summary>The first queued write, while it runs on a worker thread. Nothing is appended meanwhile.</summary>
     public (DetachedRequest Request, bool HasEnded)? Detached { get; set; }
 
-    public Instant? NextExpiry =>
+    /// <summary>The next batch waits for the <see cref="Memory.WritePacer"/>.</summary>
+    public bool IsPaused { get; private set; }
+
+    public Instant? NextDeadline => IsPaused ? context.Memory.Pacer.ResumesAt : NextExpiry;
+
+    private Instant? NextExpiry =>
         !primary.MayStamp || !_data.IsAllCommitted || Detached is not null ? null
         : _data.Entries.EarliestDeadline is not (< long.MaxValue and var deadline) ? null
         : NeedsClockStamp ? context.Now
@@ -62,7 +67,10 @@ internal sealed class PrimaryWrites(ReplicaContext context, PrimaryState primary
     /// <summary>One batch is in flight at a time: one write per disk, one message per replica. The next one fills meanwhile.</summary>
     public void AppendNextBatch()
     {
-        if (!_data.IsAllCommitted || context.Released || primary.AwaitsWallTime || Detached is { HasEnded: false })
+        var isReady =
+            _data.IsAllCommitted && !context.Released && !primary.AwaitsWallTime && Detached is not { HasEnded: false };
+        IsPaused = isReady && context.Role == ReplicaRole.Primary && context.Memory.Pacer.ResumesAt > context.Now;
+        if (!isReady || IsPaused)
             return;
         primary.Chunks.QueueTransferred();
         if (TakeDetached() is { } detached)

@@ -47,7 +47,7 @@ internal sealed class Replica
         _switchover = new SwitchoverState(_context);
         _sites = new SiteReplication(_context);
         _roles = new ReplicaRoles(_context, _switchover, _sites);
-        Memory.Report(default);
+        Memory.Report(default, 0);
     }
 
     public ReplicaRole Role => _context.Role;
@@ -180,7 +180,8 @@ internal sealed class Replica
     public StoredValue? Find(Bytes key) => _data.Entries.Find(key, Time);
 
     /// <summary>The result of all entries that are committed here.</summary>
-    public Snapshot TakeSnapshot() => _data.TakeSnapshot();
+    /// <inheritdoc cref="ReplicatedMap.Snapshot" path="/param"/>
+    public Snapshot TakeSnapshot(bool isRevocable = false) => _data.TakeSnapshot(isRevocable);
 
     /// <inheritdoc cref="ReplicaData.ReadKey"/>
     internal RequestOutcome ReadKey(Bytes key, long time) => _data.ReadKey(key, time);
@@ -201,7 +202,7 @@ internal sealed class Replica
 
         // A write is only queued.
         if (input is not ReplicaInput.Write)
-            Memory.Report(Primary?.Replicator.SnapshotBytes ?? (_roles.Standby?.SnapshotBytes ?? 0, 0));
+            Memory.Report(Primary?.Replicator.SnapshotBytes ?? default, _roles.Standby?.SnapshotBytes ?? 0);
 
         Invariant.Holds(Commit <= Last.Sequence);
         Invariant.Holds(Commit >= _data.Log.Start.Sequence);

@@ -121,6 +121,8 @@ internal sealed class ReplicaContext(ReplicaOptions options, ReplicaData data, P
     /// <summary>Adds entries to the log, in memory and on disk.</summary>
     public void Append(ImmutableArray<LogEntry> entries)
     {
+        if (data.UnloadedIn is not null)
+            Restore(Snapshot.Empty);
         data.Append(entries);
         if (Options.Durable)
             _effects.Add(new ReplicaEffect.Append(entries) { Committed = data.Commit });

@@ -42,6 +42,9 @@ internal sealed partial class ReplicaData
     /// <summary>The log was read from disk at start-up, and no primary has confirmed since that it is complete.</summary>
     public bool IsUnconfirmed { get; set; }
 
+    /// <summary>The epoch in which the data was dropped from memory, to make room for a snapshot. It is still on disk.</summary>
+    public Epoch? UnloadedIn { get; private set; }
+
     /// <summary>The local time of the current step.</summary>
     public Instant Now { get; set; }
 
@@ -55,7 +58,8 @@ internal sealed partial class ReplicaData
 
     public bool IsAllCommitted => Commit == Log.Last.Sequence;
 
-    public Snapshot TakeSnapshot() => new(LastApplied, Log.EpochsThrough(Commit), Map.Snapshot(), Sessions.Snapshot());
+    public Snapshot TakeSnapshot(bool isRevocable = false) =>
+        new(LastApplied, Log.EpochsThrough(Commit), Map.Snapshot(isRevocable), Sessions.Snapshot());
 
     /// <summary>
     /// A large collection is returned as a map with one key, which travels in parts and is rendered as JSON by the caller,
@@ -100,8 +104,18 @@ internal sealed partial class ReplicaData
             Persisted = Log.Last;
     }
 
+    /// <summary>Empties the replica in memory, and frees its pages even if snapshots still read them.</summary>
+    public void Unload(Epoch epoch)
+    {
+        if (Entries.Pages is { } pages)
+            pages.Pool.Pins.RevokeAll(pages);
+        Restore(Snapshot.Empty);
+        UnloadedIn = _isDurable ? epoch : null;
+    }
+
     public void Restore(Snapshot snapshot)
     {
+        UnloadedIn = null;
         Log.Reset(snapshot.At, snapshot.Epochs);
         var replaced = Map;
         Map = ReplicatedMap.From(snapshot.Entries, _pages);

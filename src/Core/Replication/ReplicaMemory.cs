@@ -17,6 +17,8 @@ internal sealed class ReplicaMemory(ReplicaContext context)
     private long _transferBytes;
     private bool _isCheckpointing;
 
+    public WritePacer Pacer { get; } = new(context.Options.Memory?.Node);
+
     /// <summary>The log is cut in half at twice this size.</summary>
     public long RetainedLogBytes =>
         Math.Min(
@@ -74,7 +76,7 @@ internal sealed class ReplicaMemory(ReplicaContext context)
     /// <returns>False if it must wait for another checkpoint, a transfer or an export to end.</returns>
     public bool TryStartCheckpoint()
     {
-        if (_isCheckpointing || !HasCapacityForSnapshot(_transferBytes))
+        if (_isCheckpointing || _data.UnloadedIn is not null || !HasCapacityForSnapshot(_transferBytes))
             return false;
         _isCheckpointing = true;
         ReportSnapshots();
@@ -91,20 +93,24 @@ internal sealed class ReplicaMemory(ReplicaContext context)
     public void OnAppended(long growth) => _uncommitted = (context.Log.Last.Sequence, Math.Max(0, growth));
 
     /// <summary>Reports this replica's memory use to the node.</summary>
-    /// <param name="snapshotBytes">The size of the snapshots that it is sending or receiving, and of their encoded parts.</param>
-    public void Report((long Map, long Parts) snapshotBytes)
+    /// <param name="sending">The size of the snapshots that it is sending, and of their encoded parts.</param>
+    /// <param name="receivedBytes">The size of the snapshot that it is receiving.</param>
+    public void Report((long Map, long Parts) sending, long receivedBytes)
     {
         if (_account is null)
             return;
         var map = _data.Entries;
-        var (size, isPending) = (map.Size, !_data.IsAllCommitted && _data.Commit < _uncommitted.Through);
+        var (size, garbage) = (map.Size, map.Garbage);
+        var isPending = !_data.IsAllCommitted && _data.Commit < _uncommitted.Through;
         _account.Set(MemoryUse.Data, size + (isPending ? _uncommitted.Bytes : 0));
-        _account.Set(MemoryUse.Garbage, map.Garbage);
-        _transferBytes = snapshotBytes.Map;
+        _account.Set(MemoryUse.Garbage, garbage);
+        _transferBytes = sending.Map;
         ReportSnapshots();
-        _account.Set(MemoryUse.Runtime, snapshotBytes.Parts);
+        _account.Set(MemoryUse.Snapshots, receivedBytes);
+        _account.Set(MemoryUse.Runtime, sending.Parts);
         _account.Set(MemoryUse.Log, context.Log.Bytes);
         _account.Set(MemoryUse.Sessions, _data.Sessions.Size);
+        Pacer.Observe(size + garbage + context.Log.Bytes + (map.Pages?.KeptBytes ?? 0), context.Now);
     }
 
     /// <summary>Drops the log entries and sessions that exceed the replica's quota.</summary>
@@ -137,6 +143,15 @@ internal sealed class ReplicaMemory(ReplicaContext context)
         _data.Entries.Compact(IdleCompactionSteps);
     }
 
+    /// <summary>Whether a snapshot that the replica is receiving still fits beside the data that it will replace.</summary>
+    public bool FitsBesideData(long receivedBytes) =>
+        _account is not { Node: var node }
+        || receivedBytes
+            + _account.UsedByOthers(MemoryUse.Snapshots)
+            + node.UsedBy(MemoryUse.Data)
+            + node.UsedBy(MemoryUse.Garbage)
+            <= node.Budget[MemoryUse.Data] + node.Budget[MemoryUse.Snapshots];
+
     /// <summary>Fails the replica before a snapshot that it is receiving exhausts the heap, and with it the whole node.</summary>
     /// <exception cref="InsufficientMemoryException">The message says how much memory the node needs.</exception>
     public void RequireCapacityForSnapshot(long receivedBytes)
@@ -145,21 +160,20 @@ internal sealed class ReplicaMemory(ReplicaContext context)
             return;
 
         // Anything that fits is accepted, even above the hard limit: only a replica that has the data can delete some.
-        var data = _account.UsedByOthers(MemoryUse.Data) + receivedBytes;
+        var data = _account.UsedByOthers(MemoryUse.Data) + _data.Entries.Size + receivedBytes;
         if (data > budget[MemoryUse.Data] + budget[MemoryUse.Snapshots])
             throw new InsufficientMemoryException(
-                $"its data does not fit into this node's {budget.Total >> 20} MiB of memory; restart the node with more than {MemoryBudget.TotalFor(data) >> 20} MiB"
+                $"its data does not fit into this node's {budget.Total >> 20} MiB of memory; restart the node with more than {budget.TotalFor(data) >> 20} MiB"
             );
     }
 
     private long CheckpointBytes => _isCheckpointing ? _data.Entries.Size : 0;
 
-    private void ReportSnapshots() => _account?.Set(MemoryUse.Snapshots, _transferBytes + CheckpointBytes);
+    private void ReportSnapshots() => _account?.Reserved = _transferBytes + CheckpointBytes;
 
     private bool HasCapacityForSnapshot(long transferBytes) =>
         _account?.Node.HasCapacityForSnapshot(
             _data.Entries.Size,
-            held: _account.UsedByOthers(MemoryUse.Snapshots) + transferBytes + CheckpointBytes
-        )
-        ?? true;
+            held: _account.Node.Reserved - _account.Reserved + transferBytes + CheckpointBytes
+        ) ?? true;
 }

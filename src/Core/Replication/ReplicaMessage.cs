@@ -42,6 +42,9 @@ internal closed record ReplicaMessage(Epoch Epoch)
 
         /// <summary>The <see cref="Consensus.View.PlacedAt"/> that the sender knows.</summary>
         internal long PlacedAt { get; init; }
+
+        /// <summary>How long the primary should wait before its next batch: see <see cref="Memory.WritePacer"/>.</summary>
+        internal TimeSpan Pause { get; init; }
     }
 
     /// <summary>A replica describes its log and asks the primary to bring it up to date.</summary>
@@ -69,7 +72,8 @@ internal closed record ReplicaMessage(Epoch Epoch)
     /// <summary>One part of the primary's map, for a replica whose log shares too little with the primary's.</summary>
     /// <param name="At">The last position that the whole snapshot covers.</param>
     /// <param name="Index">The zero-based part number.</param>
-    /// <param name="Final">Marks the last part, which carries the epochs. Sessions are sent after the map, and end in this part.</param>
+    /// <param name="Final">Marks the last part. Sessions are sent after the map, and end in this part.</param>
+    /// <param name="Epochs">Release 0.4.0 sends them only with the last part.</param>
     public sealed record SnapshotPart(
         Epoch Epoch,
         Position At,

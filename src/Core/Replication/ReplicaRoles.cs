@@ -6,6 +6,9 @@ namespace Failover.Core.Replication;
 /// <summary>Moves a replica between its roles as views and epochs change, and owns the state of the current role.</summary>
 internal sealed class ReplicaRoles(ReplicaContext context, SwitchoverState switchover, SiteReplication sites)
 {
+    private const string OnlyOnDisk =
+        "the snapshot that was to replace its data did not arrive, and that data is only on disk; restart the node to load it";
+
     /// <summary>Replaced in every epoch.</summary>
     private StandbyState _standby = new(context, switchover);
 
@@ -88,7 +91,9 @@ internal sealed class ReplicaRoles(ReplicaContext context, SwitchoverState switc
         StepDown();
         switchover.OnNewEpoch();
         sites.OnNewEpoch();
-        if (view.Primary != Self)
+        if (NeedsUnloadedData(view))
+            OnStorageFailed(OnlyOnDisk);
+        else if (view.Primary != Self)
             Follow();
         else if (WasPromotedBeforeRestart(view))
             context.Become(ReplicaRole.Candidate);
@@ -101,6 +106,11 @@ internal sealed class ReplicaRoles(ReplicaContext context, SwitchoverState switc
         if (early.Message.Epoch == Epoch)
             OnReceived(early);
     }
+
+    /// <summary>After an unclean promotion, the files may hold acknowledged writes that no other replica has.</summary>
+    private bool NeedsUnloadedData(View view) =>
+        context.Data.UnloadedIn is { } epoch
+        && (view.Primary == Self || view.MayBeUnclean(after: epoch, through: view.Epoch));
 
     /// <summary>The promotion was based on an earlier incarnation's log, and committed after this process had started.</summary>
     private bool WasPromotedBeforeRestart(View view) =>
@@ -127,9 +137,12 @@ internal sealed class ReplicaRoles(ReplicaContext context, SwitchoverState switc
         Primary.Start();
     }
 
-    /// <summary>Drops the primary's state. Waiting clients must retry at the next primary.</summary>
+    /// <summary>Ends all transfers, and drops the primary's state. Waiting clients must retry at the next primary.</summary>
     private void StepDown()
     {
+        _standby.DiscardSnapshot();
+        foreach (var follower in Primary?.Followers.All ?? [])
+            follower.Snapshot = null;
         if (Mutant.KeepDeposedScript && Primary is not null)
             _deposedScript = Primary.Writes.Detached;
         Primary?.Requests.FailAll();
@@ -218,6 +231,12 @@ internal sealed class ReplicaRoles(ReplicaContext context, SwitchoverState switc
     /// <summary>The placement no longer includes this node, and the replica is not in sync.</summary>
     public void OnRetire(View view)
     {
+        if (NeedsUnloadedData(view))
+        {
+            OnStorageFailed(OnlyOnDisk);
+            return;
+        }
+
         StepDown();
         switchover.Abort("the replica has moved to another node");
 

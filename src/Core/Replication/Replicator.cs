@@ -86,6 +86,8 @@ internal sealed class Replicator(ReplicaContext context, FollowerSet followers, 
         if (follower.DelayOf(ack, Now) is { } delay)
             followers.OnStored(follower, delay);
         follower.OnAck(ack, Now);
+        if (follower.Counts)
+            context.Memory.Pacer.Pause(ack.Pause, Now);
         return follower;
     }
 
@@ -144,7 +146,12 @@ internal sealed class Replicator(ReplicaContext context, FollowerSet followers, 
             return;
         }
 
-        snapshot.Advance();
+        if (!snapshot.TryAdvance())
+        {
+            context.Note($"restarts the snapshot for {ack.From.Node}, because the node needed its memory");
+            follower.Snapshot = null;
+        }
+
         SendSnapshot(follower);
     }
 
@@ -254,7 +261,7 @@ internal sealed class Replicator(ReplicaContext context, FollowerSet followers, 
             return;
         }
 
-        var snapshot = follower.Snapshot ??= new(context.Epoch, _data.TakeSnapshot(), context.Options);
+        var snapshot = follower.Snapshot ??= new(context.Epoch, _data.TakeSnapshot(isRevocable: true), context.Options);
         context.Send(follower.Id.Node, snapshot.Current);
         follower.BytesInFlight = snapshot.CurrentBytes;
         follower.Await(Progress.Snapshot, snapshot.At.Sequence, Now);

@@ -41,7 +41,7 @@ internal sealed class SiteReplication(ReplicaContext context)
                 context.Answer(read.Token, Read(read.After, primary));
                 break;
             case ReplicaInput.ReadSnapshot when IsAuthoritative(primary):
-                context.Answer(request.Token, new RequestOutcome.SnapshotRead(_data.TakeSnapshot()));
+                context.Answer(request.Token, new RequestOutcome.SnapshotRead(_data.TakeSnapshot(isRevocable: true)));
                 break;
             case ReplicaInput.Copy copy when context.Role == ReplicaRole.Primary && ContinuesLog(copy):
                 Append(copy, primary);
@@ -106,7 +106,7 @@ internal sealed class SiteReplication(ReplicaContext context)
             return;
         }
 
-        DivergedEntries.SetAside(context, adoption.Snapshot);
+        DivergedEntries.SetAside(context, adoption.Snapshot.At, adoption.Snapshot.Epochs);
         context.Restore(adoption.Snapshot);
         context.Answer(adoption.Token, new RequestOutcome.Copied(adoption.Snapshot.At));
     }

@@ -38,6 +38,13 @@ internal sealed class StandbyState(ReplicaContext context, SwitchoverState switc
         Attach();
     }
 
+    /// <summary>Frees the parts of a snapshot that will not be completed.</summary>
+    public void DiscardSnapshot()
+    {
+        _snapshot?.Discard();
+        _snapshot = null;
+    }
+
     public void OnViewChanged()
     {
         if (RoleInView == context.Role || context.View.Primary == Self)
@@ -93,6 +100,7 @@ internal sealed class StandbyState(ReplicaContext context, SwitchoverState switc
             {
                 Run = context.Options.Run,
                 PlacedAt = context.View.PlacedAt,
+                Pause = context.Memory.Pacer.PauseAfter(context.Now),
             }
         );
     }
@@ -122,8 +130,7 @@ internal sealed class StandbyState(ReplicaContext context, SwitchoverState switc
         // A primary that addresses an earlier process has not registered this one, which must attach again.
         if (replicate.For is not { Value: > 0 } run || run == context.Options.Run)
             PostponeAttach();
-        _snapshot?.Discard();
-        _snapshot = null;
+        DiscardSnapshot();
         if (!TryAppend(replicate.Entries))
             return;
         if (replicate.Clock > 0)
@@ -213,7 +220,7 @@ internal sealed class StandbyState(ReplicaContext context, SwitchoverState switc
         var isOutdated = part.At.Sequence <= Math.Max(_data.Commit, _verified) && _log.Agrees(part.At);
         if (!isOutdated && part.Index == 0 && _snapshot?.At != part.At)
         {
-            _snapshot?.Discard();
+            DiscardSnapshot();
             _snapshot = new IncomingSnapshot(part.At, context.Options.Pages);
         }
 
@@ -228,6 +235,8 @@ internal sealed class StandbyState(ReplicaContext context, SwitchoverState switc
         if (isNext)
         {
             incoming.Add(part);
+            if (!context.Memory.FitsBesideData(incoming.Size) && MayUnloadFor(part))
+                UnloadFor(part);
             context.Memory.RequireCapacityForSnapshot(incoming.Size);
         }
 
@@ -235,9 +244,26 @@ internal sealed class StandbyState(ReplicaContext context, SwitchoverState switc
         if (!isNext || !part.Final)
             return;
         var snapshot = incoming.Complete(part.Epochs);
-        DivergedEntries.SetAside(context, snapshot);
+        DivergedEntries.SetAside(context, snapshot.At, snapshot.Epochs);
         Restore(snapshot);
         AcknowledgeStored();
+    }
+
+    /// <summary>The view may be outdated, so only a missing committed entry proves that nobody counts on this replica.</summary>
+    private bool MayUnloadFor(ReplicaMessage.SnapshotPart part) =>
+        _log.Last != Position.Zero
+        && !_log.Agrees(part.At)
+        && !context.View.Contains(Self)
+        && context.Site is null
+        && !part.Epochs.IsEmpty;
+
+    /// <summary>The files stay until the snapshot is installed, so a restart brings the old data back.</summary>
+    private void UnloadFor(ReplicaMessage.SnapshotPart part)
+    {
+        DivergedEntries.SetAside(context, part.At, part.Epochs);
+        context.Note("drops its outdated data from memory, to make room for a snapshot");
+        _data.Unload(context.Epoch);
+        (_verified, _toApply, _ackOwed) = (0, 0, null);
     }
 
     private void Restore(Snapshot snapshot)

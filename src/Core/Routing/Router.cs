@@ -56,6 +56,8 @@ internal sealed class Router(
 
     public bool Awaits(long id) => _pendingRequests.ContainsKey(id);
 
+    public PendingRequest? Find(long id) => _pendingRequests.GetValueOrDefault(id);
+
     public void Step(RouterInput input, Instant now, ICollection<RouterEffect> effects)
     {
         switch (input)

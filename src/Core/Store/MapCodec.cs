@@ -37,6 +37,23 @@ internal static class MapCodec
         }
     }
 
+    /// <summary>Where the last key that begins in a chunk does so. The rest of the map can be loaded from there on its own.</summary>
+    /// <returns>Null if the chunk only continues a collection.</returns>
+    public static int? LastKeyOffset(ReadOnlyMemory<byte> chunk)
+    {
+        var (last, previous) = (default(int?), 0);
+        for (var reader = new PackedReader(chunk); !reader.IsAtEnd; )
+        {
+            var start = reader.At;
+            // A key begins with the effect before this one, which holds its version.
+            if (Effect.Read(ref reader).Kind == EffectKind.Set)
+                last = previous;
+            previous = start;
+        }
+
+        return last;
+    }
+
     private static IEnumerable<Effect> EffectsOf(StoredMap map)
     {
         yield return new(EffectKind.Time, Number: map.Time);

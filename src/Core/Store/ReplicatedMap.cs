@@ -56,7 +56,8 @@ internal sealed class ReplicatedMap
     public long Size => _entries.Size;
 
     /// <summary>A point-in-time copy, which later commands do not affect.</summary>
-    public StoredMap Snapshot() => _entries.Copy();
+    /// <inheritdoc cref="PinChain.AddPin" path="/param"/>
+    public StoredMap Snapshot(bool isRevocable = false) => _entries.Copy(isRevocable: isRevocable);
 
     /// <summary>The map that continues from a snapshot. Its items are copied into the pool, unless they were handed over.</summary>
     public static ReplicatedMap From(StoredMap snapshot, PagePool? pool)

@@ -117,17 +117,23 @@ internal sealed class StoredMap(PageSpace? pages = null) : IReadOnlyDictionary<B
         Math.Max(ticks, (((ticks - 1) / TimeSpan.TicksPerMillisecond) + 1) * TimeSpan.TicksPerMillisecond);
 
     /// <param name="lends">Items are borrowed from the copy, which is faster. The caller must keep it until it has finished with them.</param>
-    internal StoredMap Copy(bool lends = false)
+    /// <param name="isRevocable">See <see cref="PinChain.AddPin"/>.</param>
+    internal StoredMap Copy(bool lends = false, bool isRevocable = false)
     {
         var copy = (StoredMap)MemberwiseClone();
         (copy.Pages, copy.Successor) = (null, null);
-        copy._pin = Pages is null ? _pin?.Share() : new PinHandle(Pages.AddPin());
+        copy._pin = Pages is null ? _pin?.Share() : new PinHandle(Pages.AddPin(isRevocable));
         copy._databases = Array.ConvertAll(_databases, table => table?.Copy(lends ? null : copy._pin));
         return copy;
     }
 
     /// <summary>Ends the pin of a copy, so that pages are freed without waiting for the garbage collector. Later reads throw.</summary>
     internal void Unpin() => _pin?.Dispose();
+
+    /// <summary>Like <see cref="Unpin"/>, but also for all copies that share the pin.</summary>
+    internal void Revoke() => _pin?.Revoke();
+
+    internal bool IsRevoked => _pin?.IsRevoked == true;
 
     /// <summary>Call it after reading borrowed items from a copy.</summary>
     internal void ThrowIfUnpinned() => _pin?.ThrowIfDisposed();
@@ -147,10 +153,10 @@ internal sealed class StoredMap(PageSpace? pages = null) : IReadOnlyDictionary<B
         Release(removed);
     }
 
-    /// <summary>A copy for reading, whose clock has advanced.</summary>
+    /// <summary>A revocable copy for reading, whose clock has advanced.</summary>
     internal StoredMap At(long time)
     {
-        var copy = Copy();
+        var copy = Copy(isRevocable: true);
         copy.Time = time;
         return copy;
     }

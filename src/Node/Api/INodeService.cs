@@ -86,12 +86,17 @@ internal interface INodeService
     Task<ServiceResult<StoredMap>> ReadAll(string replica, TimeSpan timeout, CancellationToken cancellation);
 
     /// <summary>Like <see cref="ReadAll"/>, but unmerged, so that each map keeps its types and its clock.</summary>
-    /// <param name="partitions">Null reads all.</param>
-    Task<ServiceResult<StoredMap[]>> ReadPartitions(
+    Task<ServiceResult<StoredMap[]>> ReadPartitions(string replica, TimeSpan timeout, CancellationToken cancellation);
+
+    /// <summary>
+    /// Like <see cref="ReadPartitions"/>, but a partition from another node arrives on disk, and is loaded as several maps when they
+    /// are needed.
+    /// </summary>
+    IAsyncEnumerable<ServiceResult<StoredMap>> ReadInPieces(
         string replica,
+        PartitionId[] partitions,
         TimeSpan timeout,
-        CancellationToken cancellation,
-        PartitionId[]? partitions = null
+        CancellationToken cancellation
     );
 
     /// <summary>The partitions, in groups that each fit into this node's memory for snapshots. Empty until it has joined.</summary>

@@ -238,9 +238,15 @@ internal sealed class NodeService(NodeContext context, RouterClient router, Node
     public Task<ServiceResult<StoredMap[]>> ReadPartitions(
         string replica,
         TimeSpan timeout,
-        CancellationToken cancellation,
-        PartitionId[]? partitions = null
-    ) => _maps.ReadPartitions(replica, partitions, timeout, cancellation);
+        CancellationToken cancellation
+    ) => _maps.ReadPartitions(replica, timeout, cancellation);
+
+    public IAsyncEnumerable<ServiceResult<StoredMap>> ReadInPieces(
+        string replica,
+        PartitionId[] partitions,
+        TimeSpan timeout,
+        CancellationToken cancellation
+    ) => _maps.Read(replica, partitions, spools: true, timeout, cancellation);
 
     /// <param name="node">Null: the primary, linearizably.</param>
     private async Task<ServiceResult<(StoredValue?, StoredMap?)>> ReadFrom(

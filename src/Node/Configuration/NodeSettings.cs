@@ -105,6 +105,7 @@ internal sealed record NodeSettings
         var join = JoinSettings.Address(config);
         var roles = config.GetStringList("akka.cluster.roles");
         var seeds = config.GetStringList("akka.cluster.seed-nodes");
+        var site = SiteSettings.Read(failover);
         var settings = new NodeSettings
         {
             Node = new NodeId(failover.Name("node")),
@@ -181,14 +182,14 @@ internal sealed record NodeSettings
                 Tls: failover.Bool("redis.tls"),
                 IsCluster: failover.Bool("redis.cluster")
             ),
-            Memory = ReadMemory(failover),
+            Memory = ReadMemory(failover) with { HasTwoSites = site is not null },
             ScriptTime = failover.Duration("limits.script-time", "10 ms"),
             HugePages = failover.Bool("huge-pages"),
             IsInsecure = failover.Bool("insecure"),
             WarmUp = failover.Duration("warm-up", "0 s", "1 m"),
             DnsPort = failover.Int("dns.port", 0, 65_535),
             Service = new ServiceSettings(failover.Name("service.name"), failover.Int("service.port", 0, 65_535)),
-            Site = SiteSettings.Read(failover),
+            Site = site,
             ProbeHost = failover.Required("probe.host"),
             ProbePort = failover.Int("probe.port", 0, 65_535),
             AnnouncedProbeHost = Announced(failover, "probe.host", host => IPAddress.TryParse(host, out _)),

@@ -43,13 +43,9 @@ internal sealed class IncomingBatch(string directory) : IDisposable
 
     private FileStream CreateFile()
     {
-        var path = Path.Combine(directory, $"watch-{Guid.NewGuid():N}");
         try
         {
-            _file = PrivateFiles.Open(path, FileMode.CreateNew, FileShare.Delete);
-            // The open file stays usable, and a crash leaves nothing behind.
-            File.Delete(path);
-            return _file;
+            return _file = PrivateFiles.OpenTemporary(directory, "watch");
         }
         catch (UnauthorizedAccessException denied)
         {

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Failover.Core.Store.Pages;
 
 namespace Failover.Node.Feed;
 
@@ -38,10 +39,12 @@ internal sealed class LocalWatch(ChangeFeed feed, WatchRequest request, Func<Par
         var opening = isListing
             ? await List(reader).WaitAsync(cancel).ConfigureAwait(false)
             : [new FeedEvent.Progress { Marks = Marks }];
-        foreach (var next in opening ?? [new FeedEvent.Interrupted(_partitions)])
+        foreach (var next in UntilRevoked(opening ?? [new FeedEvent.Interrupted(_partitions)]))
+        {
             yield return next;
-        if (opening is null)
-            yield break;
+            if (next is FeedEvent.Interrupted)
+                yield break;
+        }
 
         var tick = NextTick(cancel);
         while (reader.Read(_bookmarks) is { } entries)
@@ -87,6 +90,26 @@ internal sealed class LocalWatch(ChangeFeed feed, WatchRequest request, Func<Par
         return filter.IsPrefix
             ? items.Append<FeedEvent>(new FeedEvent.Complete { Marks = Marks })
             : [items.SingleOrDefault(new FeedEvent.Change(filter.Text, null)) with { Marks = Marks }];
+    }
+
+    /// <summary>A slow consumer may lose the snapshot that it is listing, and then starts over.</summary>
+    private IEnumerable<FeedEvent> UntilRevoked(IEnumerable<FeedEvent> listing)
+    {
+        using var events = listing.GetEnumerator();
+        while (Next() is { } next)
+            yield return next;
+
+        FeedEvent? Next()
+        {
+            try
+            {
+                return events.MoveNext() ? events.Current : null;
+            }
+            catch (SnapshotRevokedException)
+            {
+                return new FeedEvent.Interrupted(_partitions);
+            }
+        }
     }
 
     private IEnumerable<FeedEvent> Undelivered(MatchedEntry entry)

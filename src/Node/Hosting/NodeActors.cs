@@ -69,7 +69,7 @@ internal sealed partial class NodeActors : IDisposable
         {
             Loop = dataLoop,
             Notices = new CommitNotices(dataLoop, directory),
-            MaxCollectedBytes = settings.Memory[MemoryUse.Snapshots] / 4,
+            Memory = Memory,
         };
         loading ??= new(settings.Memory);
         _replicaDisk = new ReplicaDisk(settings, disk, metrics, _local, Memory.Pages, loading, _log);

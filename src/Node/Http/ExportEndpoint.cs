@@ -27,19 +27,16 @@ internal static class ExportEndpoint
         LargeResponses responses
     )
     {
-        var (asked, timeout) = StateEndpoints.Source(context, replica, settings, node);
+        var source = StateEndpoints.Source(context, replica, settings, node);
         var lastKeys = linked is true ? new Dictionary<string, Bytes>() : null;
         // The import of 0.4.0, to which the formation can still roll back, rejects a checksum.
         var hasChecksums = linked is true && node.Current.Level >= ProtocolLevel.SafeDefaults.Value;
         context.Response.ContentType = "application/x-ndjson; charset=utf-8";
-        return responses.Send(context, node.SnapshotGroups, Read, lines =>
-            Write(context, lines, lastKeys, hasChecksums)
-        );
+        return responses.SendAll(context, node, source, Render, lines => Write(context, lines, lastKeys, hasChecksums));
 
-        async Task<ExportLines> Read(PartitionId[]? partitions)
+        ExportLines Render(StoredMap[] maps)
         {
-            var maps = await node.ReadPartitions(asked, timeout, context.RequestAborted, partitions);
-            var lines = new ExportLines(maps.OrProblem(), lastKeys is null ? LineFormat.Item : LineFormat.Backup);
+            var lines = new ExportLines(maps, lastKeys is null ? LineFormat.Item : LineFormat.Backup);
             if (lastKeys is not null)
                 lines.FindLastKeys(lastKeys);
             return lines;

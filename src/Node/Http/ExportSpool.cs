@@ -8,11 +8,8 @@ internal sealed class ExportSpool(string directory) : IDisposable
     /// <param name="lines">In key order, and with no key of another run.</param>
     public void Add(IEnumerable<ExportLine> lines, CancellationToken cancellation)
     {
-        var path = Path.Combine(directory, $"export-{Guid.NewGuid():N}");
-        var run = PrivateFiles.Open(path, FileMode.CreateNew, FileShare.Delete, 64 << 10);
+        var run = PrivateFiles.OpenTemporary(directory, "export", 64 << 10);
         _runs.Add(run);
-        // The open file stays usable, and a crash leaves nothing behind.
-        File.Delete(path);
         using var writer = new BinaryWriter(run, System.Text.Encoding.UTF8, leaveOpen: true);
         foreach (var (key, json, isLastPart, continues) in lines)
         {

@@ -79,14 +79,7 @@ internal static class KeyEndpoints
         if (IsNotModified(context, item.Version))
             return Task.CompletedTask;
         context.Response.ContentType = "application/json; charset=utf-8";
-        return context
-            .RequestServices.GetRequiredService<LargeResponses>()
-            .Send(
-                context,
-                [new([], item.Size)],
-                _ => Task.FromResult(new ExportLines([single], LineFormat.Item)),
-                WriteAll
-            );
+        return context.RequestServices.GetRequiredService<LargeResponses>().SendOne(context, single, WriteAll);
 
         async Task WriteAll(IEnumerable<ExportLine> pieces)
         {

@@ -60,13 +60,9 @@ internal sealed class LargeBodies(NodeMemory memory, NodeSettings settings) : ID
 
     private FileStream CreateFile()
     {
-        var path = Path.Combine(settings.DataDirectory, $"upload-{Guid.NewGuid():N}");
         try
         {
-            var file = PrivateFiles.Open(path, FileMode.CreateNew, FileShare.Delete);
-            // The open file stays usable, and a crash leaves nothing behind.
-            File.Delete(path);
-            return file;
+            return PrivateFiles.OpenTemporary(settings.DataDirectory, "upload");
         }
         catch (IOException failed)
         {

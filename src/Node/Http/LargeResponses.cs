@@ -1,4 +1,5 @@
 using Failover.Core.Memory;
+using Failover.Node.Routing;
 
 namespace Failover.Node.Http;
 
@@ -9,47 +10,91 @@ namespace Failover.Node.Http;
 /// </remarks>
 internal sealed class LargeResponses(NodeMemory memory, NodeSettings settings)
 {
+    /// <summary>The streamed responses may take this part of the node's memory together.</summary>
+    private const int StreamedDivisor = 64;
+
     private static readonly TimeSpan RetryEvery = TimeSpan.FromMilliseconds(20);
 
     private readonly Lock _admitting = new();
     private long _streamed;
 
-    /// <param name="render">Reads and renders some partitions, or with null all of them.</param>
+    /// <summary>Sends all partitions.</summary>
+    /// <param name="source">The replica to read, and how long to wait for it.</param>
     /// <param name="write">Writes the lines to the response.</param>
-    public async Task Send(
+    public Task SendAll(
         HttpContext context,
-        IReadOnlyList<SnapshotGroup> groups,
-        Func<PartitionId[]?, Task<ExportLines>> render,
+        INodeService node,
+        (string Replica, TimeSpan Timeout) source,
+        Func<StoredMap[], ExportLines> render,
         Func<IEnumerable<ExportLine>, Task> write
     )
     {
-        var bytes = groups.Sum(group => group.Bytes);
-        if (groups.Count <= 1 && TryStream(bytes))
+        var (groups, aborted) = (node.SnapshotGroups, context.RequestAborted);
+        return Send(groups.Count <= 1 ? groups.Sum(group => group.Bytes) : null, ReadWhole, SpoolAll, write);
+
+        async Task<ExportLines> ReadWhole() =>
+            render((await node.ReadPartitions(source.Replica, source.Timeout, aborted)).OrProblem());
+
+        async Task SpoolAll(ExportSpool spool)
+        {
+            foreach (var group in groups)
+                await Spool(
+                    context,
+                    group.Bytes,
+                    node.ReadInPieces(source.Replica, group.Partitions, source.Timeout, aborted),
+                    render,
+                    spool
+                );
+        }
+    }
+
+    /// <summary>Sends a value that has been read. It does not wait for its turn, because that would hold the value for longer.</summary>
+    /// <inheritdoc cref="SendAll" path="/param"/>
+    public Task SendOne(HttpContext context, StoredMap single, Func<IEnumerable<ExportLine>, Task> write)
+    {
+        return Send(single.Size, () => Task.FromResult(Render()), SpoolOne, write);
+
+        ExportLines Render() => new([single], LineFormat.Item);
+
+        async Task SpoolOne(ExportSpool spool)
+        {
+            using var lines = Render();
+            await Spool(context, lines, spool);
+        }
+    }
+
+    /// <param name="bytes">The size of the data; null if it does not fit into memory at once.</param>
+    private async Task Send(
+        long? bytes,
+        Func<Task<ExportLines>> read,
+        Func<ExportSpool, Task> fill,
+        Func<IEnumerable<ExportLine>, Task> write
+    )
+    {
+        if (bytes is { } size && TryStream(size))
         {
             try
             {
-                using var all = await render(null);
+                using var all = await read();
                 await write(all.Read());
             }
             finally
             {
-                Interlocked.Add(ref _streamed, -bytes);
+                Interlocked.Add(ref _streamed, -size);
             }
 
             return;
         }
 
         using var spool = new ExportSpool(settings.DataDirectory);
-        foreach (var group in groups)
-            await Spool(context, group, render, spool);
+        await fill(spool);
         await write(spool.Merge());
     }
 
-    /// <summary>Streamed responses share the part of the snapshot budget that a snapshot of all data would leave free.</summary>
     private bool TryStream(long bytes)
     {
-        var spare = memory.Budget[MemoryUse.Snapshots] - memory.Budget[MemoryUse.Data];
-        if (Interlocked.Add(ref _streamed, bytes) <= spare || bytes <= DataType.PieceBytes || !HasDiskSpace(bytes))
+        var share = memory.Budget.Total / StreamedDivisor;
+        if (Interlocked.Add(ref _streamed, bytes) <= share || bytes <= DataType.PieceBytes || !HasDiskSpace(bytes))
             return true;
         Interlocked.Add(ref _streamed, -bytes);
         return false;
@@ -58,44 +103,61 @@ internal sealed class LargeResponses(NodeMemory memory, NodeSettings settings)
     /// <summary>A backup must neither fill the log's disk nor fail when that is full. Escapes can make JSON much longer than the data.</summary>
     private bool HasDiskSpace(long bytes) => new DriveInfo(settings.DataDirectory).AvailableFreeSpace > 4 * bytes;
 
-    /// <summary>A method of its own, so that a group's maps are freed before the next one arrives.</summary>
+    /// <summary>Small maps are rendered together, because each run is a file.</summary>
     private async Task Spool(
         HttpContext context,
-        SnapshotGroup group,
-        Func<PartitionId[]?, Task<ExportLines>> render,
+        long bytes,
+        IAsyncEnumerable<ServiceResult<StoredMap>> pieces,
+        Func<StoredMap[], ExportLines> render,
         ExportSpool spool
     )
     {
         // Flush the headers before the client times out. A failure after they are sent aborts the response.
-        while (!TryAdmit(group))
+        while (!TryReserve(bytes))
         {
             await context.Response.BodyWriter.FlushAsync(context.RequestAborted);
             await Task.Delay(RetryEvery, context.RequestAborted);
         }
 
+        List<StoredMap> maps = [];
         try
         {
-            using var lines = await render(group.Partitions);
-            await context.Response.BodyWriter.FlushAsync(context.RequestAborted);
-            spool.Add(lines.Read(), context.RequestAborted);
+            await foreach (var piece in pieces)
+            {
+                maps.Add(piece.OrProblem());
+                if (maps.Sum(map => map.Size) >= memory.PieceBytes)
+                    await AddRun();
+            }
+
+            await AddRun();
         }
         finally
         {
-            memory.Add(MemoryUse.Snapshots, -group.Bytes);
+            maps.ForEach(map => map.Unpin());
+            memory.Reserve(-bytes);
+        }
+
+        async Task AddRun()
+        {
+            using var lines = render([.. maps]);
+            maps.Clear();
+            await Spool(context, lines, spool);
         }
     }
 
-    private bool TryAdmit(SnapshotGroup group)
+    private static async Task Spool(HttpContext context, ExportLines lines, ExportSpool spool)
+    {
+        await context.Response.BodyWriter.FlushAsync(context.RequestAborted);
+        spool.Add(lines.Read(), context.RequestAborted);
+    }
+
+    private bool TryReserve(long bytes)
     {
         lock (_admitting)
         {
-            // A value that has been read is held already, and waiting would hold it longer.
-            if (
-                group.Partitions is not []
-                && !memory.HasCapacityForSnapshot(group.Bytes, memory.UsedBy(MemoryUse.Snapshots))
-            )
+            if (!memory.HasCapacityForSnapshot(bytes, memory.Reserved))
                 return false;
-            memory.Add(MemoryUse.Snapshots, group.Bytes);
+            memory.Reserve(bytes);
             return true;
         }
     }

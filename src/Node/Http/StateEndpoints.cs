@@ -45,15 +45,15 @@ internal static class StateEndpoints
         LargeResponses responses
     )
     {
-        var (asked, timeout) = Source(context, replica, settings, node);
+        var source = Source(context, replica, settings, node);
         context.Response.ContentType = "application/json; charset=utf-8";
-        return responses.Send(context, node.SnapshotGroups, Read, lines => WriteMembers(context, lines));
-
-        async Task<ExportLines> Read(PartitionId[]? partitions) =>
-            new(
-                (await node.ReadPartitions(asked, timeout, context.RequestAborted, partitions)).OrProblem(),
-                LineFormat.Member
-            );
+        return responses.SendAll(
+            context,
+            node,
+            source,
+            maps => new(maps, LineFormat.Member),
+            lines => WriteMembers(context, lines)
+        );
     }
 
     /// <summary>Joins objects of one member each into one object.</summary>

@@ -36,7 +36,7 @@ internal sealed class Checkpoints(Replica replica, ReplicaStore store, Checkpoin
             return;
         (_snapshotBytes, _snapshotAt) = (replica.Size, replica.Commit);
         store
-            .Checkpoint(replica.TakeSnapshot())
+            .Checkpoint(replica.TakeSnapshot(isRevocable: true))
             .PipeTo(owner, success: _ => new Ended(null), failure: e => new Ended(e));
     }
 

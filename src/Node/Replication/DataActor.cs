@@ -331,6 +331,7 @@ internal sealed class DataActor : ReceiveActor, IReplicaHost
                 break;
             case ReplicaEffect.KeepTail kept:
                 _log.Warning("{0}", _setup.Tails.Keep(kept.Tail));
+                kept.Tail.Final?.Revoke();
                 break;
             case ReplicaEffect.LogMessage logged:
                 PartitionLog

@@ -1,4 +1,5 @@
 using Failover.Core.Drivers;
+using Failover.Core.Memory;
 
 namespace Failover.Node.Replication;
 
@@ -17,6 +18,6 @@ internal sealed class LocalRoutes
     /// <inheritdoc cref="Loop"/>
     public CommitNotices? Notices { get; init; }
 
-    /// <summary>How much the router may hold of the large values that it reads from other nodes.</summary>
-    public long MaxCollectedBytes { get; init; } = long.MaxValue;
+    /// <summary>Limits what the router holds of the large values that it reads from other nodes.</summary>
+    public NodeMemory? Memory { get; init; }
 }

@@ -82,33 +82,43 @@ internal sealed class RouterActor : ReceiveActor, IRouterHost
 
     private void OnMapPart(MapPart part)
     {
-        if (ExceedsMemory(part))
-        {
-            var refusal = new RequestOutcome.Refused(
-                RefusalKind.Overloaded,
-                "this node is receiving too many large values"
-            );
-            _router.Tell(new RouterInput.Answered(part.Id, refusal));
-            return;
-        }
-
         // Do not fetch the rest of a map whose request has been retried.
-        if (!part.Final && _router.Router.Awaits(part.Id))
-            Sender.Tell(new NextPart(part.Id));
-        _router.Tell(new RouterInput.PartReceived(part.Id, part.Entries, part.Final) { Chunk = part.Chunk });
+        if (_router.Router.Find(part.Id) is not { } request)
+            return;
+        if (request is Submission { Spool: { } spool } && part.Chunk.Length > 0)
+        {
+            // After a failure too, so that the request ends and its caller gets the error.
+            var next = new NextPart(part.Id);
+            spool.Add(part.Id, part.Chunk).PipeTo(Sender, Self, success: () => next, failure: _ => next);
+            _router.Tell(new RouterInput.PartReceived(part.Id, part.Entries, IsLast: false));
+        }
+        else if (WhyNotCollect(request) is { } reason)
+        {
+            _router.Tell(new RouterInput.Answered(part.Id, new RequestOutcome.Refused(RefusalKind.Overloaded, reason)));
+        }
+        else
+        {
+            if (!part.Final)
+                Sender.Tell(new NextPart(part.Id));
+            _router.Tell(new RouterInput.PartReceived(part.Id, part.Entries, part.Final) { Chunk = part.Chunk });
+        }
     }
 
-    /// <summary>Large values are collected here before they are rendered. The read with the most data always continues.</summary>
-    private bool ExceedsMemory(MapPart part)
+    /// <summary>Large values are collected here before they are rendered. The read with the most data continues as long as it fits.</summary>
+    private string? WhyNotCollect(PendingRequest request)
     {
-        var reads = _router
-            .Router.PendingRequests.Where(request => request is { Kind: RequestKind.Read, IsLarge: true })
-            .Select(request => (request.Id, Bytes: request.Parts.Sum(held => (long)held.Chunk.Length)))
-            .ToArray();
-        return reads.Sum(read => read.Bytes) > _local.MaxCollectedBytes
-            && reads.Any(read => read.Id == part.Id)
-            && reads.MaxBy(read => read.Bytes).Id != part.Id;
+        if (_local.Memory is not { } memory)
+            return null;
+        if (CollectedBytes(request) > memory.SnapshotCapacity)
+            return $"the data does not fit into this node's free memory; read it through the primary of partition {request.Partition}";
+        var reads = _router.Router.PendingRequests.Where(pending => pending.IsLarge).ToArray();
+        return
+            request.IsLarge && reads.Sum(CollectedBytes) > memory.PieceBytes && reads.MaxBy(CollectedBytes) != request
+            ? "this node is receiving too many large values"
+            : null;
     }
+
+    private static long CollectedBytes(PendingRequest request) => request.Parts.Sum(part => (long)part.Chunk.Length);
 
     public void Perform(RouterEffect effect)
     {

@@ -28,6 +28,9 @@ internal sealed class Submission(
         TaskCreationOptions.RunContinuationsAsynchronously
     );
 
+    /// <summary>Takes the chunks of a map from another node, which the answer then lacks.</summary>
+    public MapSpool? Spool { get; init; }
+
     public Task<RoutingResult> Answer => _answer.Task;
 
     public override Request NextAttempt() => request(this);

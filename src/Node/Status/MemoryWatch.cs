@@ -1,4 +1,3 @@
-using Failover.Core.Memory;
 using Failover.Monitor.Policy;
 using Failover.Node.Routing;
 
@@ -12,7 +11,6 @@ internal static class MemoryWatch
     {
         if (context.StateCache.State is not { } state)
             return [];
-        var budget = context.Memory.Budget;
         var (memberDirectory, groups, available) = (
             new MemberDirectory(state, context.LiveReport),
             new List<SnapshotGroup>(),
@@ -20,14 +18,11 @@ internal static class MemoryWatch
         );
         foreach (var partition in state.Views.Keys)
         {
-            // A local copy shares its memory with the replica. One from a peer arrives encoded, and is then loaded.
-            var size = memberDirectory.SizeOf(partition) * (state.Views[partition].On(context.Self) is null ? 2 : 1);
+            var size = memberDirectory.SizeOf(partition);
             if (size > available)
             {
                 groups.Add(new([], 0));
-                available =
-                    budget[MemoryUse.Snapshots]
-                    + Math.Max(0, budget[MemoryUse.Data] - context.Memory.UsedBy(MemoryUse.Data));
+                available = context.Memory.SnapshotCapacity;
             }
 
             groups[^1] = new([.. groups[^1].Partitions, partition], groups[^1].Bytes + size);
@@ -47,5 +42,5 @@ internal static class MemoryWatch
             : null;
 }
 
-/// <param name="Bytes">The memory that a snapshot of these partitions takes on this node.</param>
+/// <param name="Bytes">The size of their data.</param>
 internal sealed record SnapshotGroup(PartitionId[] Partitions, long Bytes);

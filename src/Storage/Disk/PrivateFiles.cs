@@ -21,6 +21,23 @@ internal static class PrivateFiles
         return new FileStream(path, options);
     }
 
+    /// <summary>Creates a file and deletes its name. It stays usable while it is open, and a crash leaves nothing behind.</summary>
+    public static FileStream OpenTemporary(string directory, string prefix, int bufferBytes = 0)
+    {
+        var path = Path.Combine(directory, $"{prefix}-{Guid.NewGuid():N}");
+        var file = Open(path, FileMode.CreateNew, FileShare.Delete, bufferBytes);
+        try
+        {
+            File.Delete(path);
+            return file;
+        }
+        catch
+        {
+            file.Dispose();
+            throw;
+        }
+    }
+
     /// <summary>Closes a directory to other users, for the files in it that an earlier release has created.</summary>
     public static void Restrict(string directory)
     {

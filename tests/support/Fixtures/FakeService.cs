@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
 using Failover.Core.Store;
 using Failover.Node.Feed;
 
@@ -273,13 +274,23 @@ internal sealed class FakeService : INodeService, IAdminService
     public async Task<ServiceResult<StoredMap[]>> ReadPartitions(
         string replica,
         TimeSpan timeout,
-        CancellationToken cancellation,
-        PartitionId[]? partitions = null
+        CancellationToken cancellation
     )
     {
         var (map, refusal) = await ReadAll(replica, timeout, cancellation);
-        var all = Partitions ?? [map!];
-        return new(partitions is null ? all : Array.ConvertAll(partitions, p => all[p.Value]), refusal);
+        return new(Partitions ?? [map!], refusal);
+    }
+
+    public async IAsyncEnumerable<ServiceResult<StoredMap>> ReadInPieces(
+        string replica,
+        PartitionId[] partitions,
+        TimeSpan timeout,
+        [EnumeratorCancellation] CancellationToken cancellation
+    )
+    {
+        var (all, refusal) = await ReadPartitions(replica, timeout, cancellation);
+        foreach (var partition in partitions)
+            yield return new(all![partition.Value], refusal);
     }
 
     public Task<ServiceResult<OperationDone>> Operate(

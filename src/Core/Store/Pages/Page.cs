@@ -1,7 +1,9 @@
 namespace Failover.Core.Store.Pages;
 
 /// <summary>A piece of a map's memory.</summary>
-/// <param name="Generation">The generation that allocated it; 0 if it is an ordinary array, which the garbage collector frees.</param>
+/// <param name="Generation">
+/// The generation that allocated it. It is negated for an ordinary array, which the garbage collector frees, and 0 outside of a map.
+/// </param>
 internal readonly record struct Page(byte[] Array, int Offset, int Length, long Generation)
 {
     public Span<byte> Span => new(Array, Offset, Length);
@@ -11,5 +13,5 @@ internal readonly record struct Page(byte[] Array, int Offset, int Length, long 
     public static Page Allocate(PageSpace? space, int length) =>
         space is not null && PagePool.Holds(length) && space.Pool.Rent(length) is { Array: { } array } rented
             ? new(array, rented.Offset, length, space.Generation)
-            : new(GC.AllocateUninitializedArray<byte>(length), 0, length, 0);
+            : new(GC.AllocateUninitializedArray<byte>(length), 0, length, -space?.Generation ?? 0);
 }

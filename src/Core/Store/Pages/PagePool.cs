@@ -12,6 +12,8 @@ internal abstract class PagePool
 
     public const int Alignment = 16;
 
+    public PinRegistry Pins { get; } = new();
+
     public static bool Holds(int length) =>
         length is > 0 and <= MaxVariableBytes || (length <= MaxPageBytes && BitOperations.IsPow2(length));
 

@@ -18,10 +18,11 @@ internal abstract class PinChain
     public abstract PageSpace Space { get; }
 
     /// <summary>Keeps the pages that exist now, until the pin is released.</summary>
-    public Pin AddPin()
+    /// <param name="isRevocable">The node may end it earlier, if it needs the memory.</param>
+    public Pin AddPin(bool isRevocable = false)
     {
         lock (Space.Gate)
-            return _newest = new Pin(this, Space.EndGeneration(), _newest);
+            return _newest = new Pin(this, Space.EndGeneration(), _newest, isRevocable);
     }
 
     /// <summary>The live data no longer uses the page.</summary>
@@ -32,13 +33,14 @@ internal abstract class PinChain
 
     private void Retire(in Page page, Pin? pin)
     {
-        if (page.Generation == 0)
+        var generation = Math.Abs(page.Generation);
+        if (generation == 0)
             return;
-        if (page.Generation <= pin?.Generation)
+        if (generation <= pin?.Generation)
         {
             lock (Space.Gate)
             {
-                if (pin.NewestLive is { } live && page.Generation <= live.Generation)
+                if (pin.NewestLive is { } live && generation <= live.Generation)
                 {
                     live.Keep(page);
                     return;
@@ -55,19 +57,30 @@ internal abstract class PinChain
         /// <summary>More pages are freed in the background.</summary>
         private const int MaxFreedAtOnce = 256;
 
+        /// <summary>The size of a page's entry in the list, which doubles as it grows.</summary>
+        private const int EntryBytes = 48;
+
         private readonly PinChain _chain;
+        private readonly LinkedListNode<Pin>? _registration;
         private Pin? _older;
         private Pin? _newer;
         private List<Page>? _kept;
+        private long _keptBytes;
         private int _holders = 1;
+        private volatile bool _isRevoked;
 
-        public Pin(PinChain chain, long generation, Pin? older)
+        public Pin(PinChain chain, long generation, Pin? older, bool isRevocable)
         {
             (_chain, Generation, _older) = (chain, generation, older);
             older?._newer = this;
+            _registration = isRevocable ? Space.Pool.Pins.Add(this) : null;
         }
 
         public long Generation { get; }
+
+        public PageSpace Space => _chain.Space;
+
+        public bool IsRevoked => _isRevoked;
 
         /// <summary>This pin, or the next older one that has not ended.</summary>
         public Pin? NewestLive
@@ -81,26 +94,50 @@ internal abstract class PinChain
             }
         }
 
-        public void Keep(in Page page) => (_kept ??= []).Add(page);
+        public void Keep(in Page page)
+        {
+            (_kept ??= []).Add(page);
+            var bytes = EntryBytes + (page.Generation > 0 ? PagePool.CapacityFor(page.Length) : page.Length);
+            _keptBytes += bytes;
+            Space.AddKept(bytes);
+        }
+
+        public void ThrowIfRevoked()
+        {
+            if (_isRevoked)
+                throw new SnapshotRevokedException();
+        }
 
         /// <summary>Adds a holder.</summary>
         public Pin Share()
         {
             lock (_chain.Space.Gate)
             {
+                ThrowIfRevoked();
                 ObjectDisposedException.ThrowIf(_holders == 0, this);
                 _holders++;
                 return this;
             }
         }
 
-        public void Release()
+        public void Release() => Release(revokes: false);
+
+        /// <summary>Ends the pin for all holders. Their next read throws.</summary>
+        public void Revoke() => Release(revokes: true);
+
+        private void Release(bool revokes)
         {
             List<Page>? kept;
             lock (_chain.Space.Gate)
             {
-                if (--_holders > 0)
+                if (_holders == 0)
                     return;
+                (_holders, _isRevoked) = (revokes ? 0 : _holders - 1, revokes);
+                if (_holders > 0)
+                    return;
+                if (_registration is not null)
+                    Space.Pool.Pins.Remove(_registration);
+                Space.AddKept(-_keptBytes);
                 _older?._newer = _newer;
                 if (_newer is null)
                     _chain._newest = _older;

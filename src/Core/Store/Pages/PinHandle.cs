@@ -18,7 +18,17 @@ internal sealed class PinHandle(PinChain.Pin pin) : IDisposable
         return shared;
     }
 
-    public void ThrowIfDisposed() => _ = Current;
+    public bool IsRevoked => Volatile.Read(ref _pin)?.IsRevoked == true;
+
+    /// <exception cref="SnapshotRevokedException">What was read may be the content of reused pages.</exception>
+    public void ThrowIfDisposed()
+    {
+        Volatile.ReadBarrier();
+        Current.ThrowIfRevoked();
+    }
+
+    /// <inheritdoc cref="PinChain.Pin.Revoke"/>
+    public void Revoke() => Volatile.Read(ref _pin)?.Revoke();
 
     public void Dispose()
     {

@@ -149,7 +149,8 @@ internal sealed class PartitionLedger(World world, PartitionId partition)
     {
         if (replica.Commit < shell.SeenCommit)
         {
-            if (Forced == default)
+            // An unloaded replica still has its entries on disk.
+            if (Forced == default && replica.Data.UnloadedIn is null)
                 throw new Violation("commits never go back", $"{shell.Self}: {shell.SeenCommit} to {replica.Commit}");
             shell.SeenCommit = Math.Min(replica.Commit, Count);
         }

@@ -20,6 +20,7 @@ internal sealed class ReplicaHost : IReplicaHost
     private readonly Queue<ReplicaInput> _held = new();
     private readonly Dictionary<RequestToken, PendingRequest> _requests = [];
     private readonly ExecutionCheck _executions;
+    private readonly MemoryPressure _pressure;
     private readonly List<LogEntry> _appended = [];
     private bool _hangs;
     private Instant _syncingSince;
@@ -38,6 +39,7 @@ internal sealed class ReplicaHost : IReplicaHost
         (_world, _process, _machine, _log, Id) = (world, process, process.Machine, log, id);
         _alarm = new Alarm(world, _machine, () => Tell(ReplicaInput.DeadlineReached.Instance));
         _executions = new ExecutionCheck(world, _requests);
+        _pressure = new MemoryPressure(world, process.Settings.Durable);
         Self = new ReplicaId(_machine.Name, log.Data);
         var replay = log.Replay(world.Scenario.SessionCapacity);
         var replica = new Replica(
@@ -51,10 +53,7 @@ internal sealed class ReplicaHost : IReplicaHost
                 RetainedEntries = world.Scenario.RetainedEntries,
                 // Then the log is also cut by size, and while the replica is idle.
                 RetainedBytes = world.Scenario.RetainedEntries == 16 ? 400 : 64 << 20,
-                Memory =
-                    world.Scenario.RetainedEntries == 16
-                        ? new Failover.Core.Memory.NodeMemory(new(1 << 30)).OpenAccount()
-                        : null,
+                Memory = _pressure.OpenAccount(),
                 Pages = new Failover.Core.Tests.CheckedPool(),
                 BatchEntries = world.Scenario.BatchEntries,
                 BatchBytes = world.Scenario.BatchEntries == 3 ? 200 : 1 << 20,
@@ -177,6 +176,7 @@ internal sealed class ReplicaHost : IReplicaHost
         };
         if (version > _copiesVersion)
             (_copiesVersion, _copies) = (version, copies);
+        _pressure.BeforeStep(Replica, Now);
         _driver.Tell(input);
     }
 

@@ -79,7 +79,7 @@ public sealed class ExecutionTests : ExecutionStories
         GivenExecuting();
         Submits("+");
         Commits();
-        memory.Add(Memory.MemoryUse.Data, 1 << 20);
+        memory.Add(Memory.MemoryUse.Data, memory.Budget[Memory.MemoryUse.Data]);
 
         Replies(["Full"], Submits(new Command.Put("k", "22")));
         Submits(new Command.Put("k", "2", Ttl: Ms(100)));

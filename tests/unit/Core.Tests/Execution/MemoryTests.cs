@@ -4,7 +4,7 @@ using Failover.Core.Voting;
 
 namespace Failover.Core.Tests.Execution;
 
-/// <summary>A replica that shares its node with another one. The data may take 64,000 bytes, and the log 6,000.</summary>
+/// <summary>A replica that shares its node with another one. The data may take 100,000 bytes, and the log 6,000.</summary>
 public sealed class MemoryTests : ExecutionStories
 {
     private readonly NodeMemory _node = new(new MemoryBudget(192_000));
@@ -18,11 +18,16 @@ public sealed class MemoryTests : ExecutionStories
     }
 
     [Theory]
-    [InlineData(192_000)]
-    [InlineData(384L << 20)]
-    [InlineData(1_000_000_007_000)]
-    public void The_shares_add_up_to_the_total(long total) =>
-        Assert.InRange(Enum.GetValues<MemoryUse>().Sum(use => new MemoryBudget(total)[use]), total - 10, total);
+    [InlineData(192_000, false)]
+    [InlineData(384L << 20, true)]
+    [InlineData(1_000_000_007_000, false)]
+    public void The_shares_add_up_to_the_total(long total, bool hasTwoSites)
+    {
+        var budget = new MemoryBudget(total) { HasTwoSites = hasTwoSites };
+
+        Assert.InRange(Enum.GetValues<MemoryUse>().Sum(use => budget[use]), total - 10, total);
+        Assert.Equal(hasTwoSites, budget[MemoryUse.Snapshots] >= budget[MemoryUse.Data]);
+    }
 
     [Fact]
     public void One_partition_may_use_what_the_others_leave()
@@ -30,7 +35,7 @@ public sealed class MemoryTests : ExecutionStories
         Submits(Put("a", 60_000));
         Replies(["Stored"], Commits());
 
-        _other.Set(MemoryUse.Data, 4_000);
+        _other.Set(MemoryUse.Data, 40_000);
 
         Assert.Equal(UnavailabilityCause.Full, Replica.Status(Now).Unavailability);
         Replies(["Full"], Submits(Put("b", 1)));
@@ -66,7 +71,7 @@ public sealed class MemoryTests : ExecutionStories
     public void A_slow_request_runs_again_if_other_partitions_have_taken_its_memory()
     {
         var started = Submits("s");
-        _other.Set(MemoryUse.Data, 64_000);
+        _other.Set(MemoryUse.Data, 100_000);
 
         var ended = Finishes(started);
 
@@ -131,9 +136,9 @@ public sealed class MemoryTests : ExecutionStories
         Submits(Put("a", 60_000));
         Commits();
 
-        _node.Add(MemoryUse.Snapshots, 60_000);
+        _node.Reserve(60_000);
         Assert.False(Replica.Memory.TryStartCheckpoint());
-        _node.Add(MemoryUse.Snapshots, -60_000);
+        _node.Reserve(-60_000);
         Assert.True(Replica.Memory.TryStartCheckpoint());
 
         Assert.Empty(Attaches(ReplicaC, Position.Zero).OfType<ReplicaEffect.Send>());
@@ -152,7 +157,7 @@ public sealed class MemoryTests : ExecutionStories
         Assert.True(Replica.Memory.TryStartCheckpoint());
 
         Assert.Single(Attaches(ReplicaC, Position.Zero).OfType<ReplicaEffect.Send>());
-        Assert.InRange(_node.UsedBy(MemoryUse.Snapshots), 60_000, 61_000);
+        Assert.InRange(_node.Reserved, 60_000, 61_000);
     }
 
     [Fact]

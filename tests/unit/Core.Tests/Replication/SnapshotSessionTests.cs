@@ -43,11 +43,11 @@ public sealed class SnapshotSessionTests
 
         // The first part holds the map.
         incoming.Add(outgoing.Current);
-        outgoing.Advance();
+        Assert.True(outgoing.TryAdvance());
         for (incoming.Add(outgoing.Current); !outgoing.Current.Final; incoming.Add(outgoing.Current))
         {
             Assert.InRange(outgoing.Current.Sessions.Sum(session => session.Answers.Length), 1, PartBytes / 32);
-            outgoing.Advance();
+            Assert.True(outgoing.TryAdvance());
         }
 
         Spelled.Equal(Crowded.Sessions, incoming.Complete([]).Sessions);

@@ -63,27 +63,27 @@ public sealed class ExportTests : IAsyncLifetime
     [Fact]
     public async Task On_a_full_node_an_export_waits_for_a_checkpoint_and_then_holds_no_memory_for_its_client()
     {
-        const long Data = 120 << 20;
+        const long Data = 190 << 20;
         var value = $"\"{new string('x', 1 << 20)}\"";
         // More than the sockets can buffer.
         for (var i = 0; i < 32; i++)
             _service.Put($"{i}", value);
         _service.SnapshotGroups = [new([new(0)], Data)];
         _memory.Add(MemoryUse.Data, Data);
-        _memory.Add(MemoryUse.Snapshots, Data);
+        _memory.Reserve(Data);
         using var http = new HttpClient();
 
         using var response = await http.GetAsync(
             new Uri($"{_app.Urls.Single()}/state/export"),
             HttpCompletionOption.ResponseHeadersRead
         );
-        Assert.Equal(Data, _memory.UsedBy(MemoryUse.Snapshots));
+        Assert.Equal(Data, _memory.Reserved);
         _service.Put("!written while it waited", "1");
-        _memory.Add(MemoryUse.Snapshots, -Data);
+        _memory.Reserve(-Data);
 
         using var lines = new StreamReader(await response.Content.ReadAsStreamAsync());
         Assert.Contains("while it waited", await lines.ReadLineAsync(), StringComparison.Ordinal);
-        Assert.Equal(0, _memory.UsedBy(MemoryUse.Snapshots));
+        Assert.Equal(0, _memory.Reserved);
         Assert.Equal(32, (await lines.ReadToEndAsync()).Count('\n'.Equals));
     }
 
