@@ -7,7 +7,7 @@ namespace Failover.Core.Replication;
 internal sealed class ReplicaMemory(ReplicaContext context)
 {
     private const int IdleCompactionSteps = 16;
-    private const int InSyncRetentionDivisor = 64;
+    private const int InSyncRetentionDivisor = 256;
     private const long MaxSlack = 4 << 20;
     private const long MaxCatchUpBytes = 256 << 20;
 

@@ -56,7 +56,16 @@ internal sealed class ItemHeap(PageSpace? space)
         public object? Creator;
         public int Used;
         public int Live;
-        public int NextFree;
+
+        /// <summary>The size of <see cref="Large"/> when it was stored. A tree may have been edited in place since.</summary>
+        public long LargeBytes;
+
+        /// <summary>An unused descriptor has no value, so its link takes no extra space.</summary>
+        public int NextFree
+        {
+            readonly get => (int)LargeBytes;
+            init => LargeBytes = value;
+        }
     }
 
     [StructLayout(LayoutKind.Sequential, Pack = 1)]
@@ -104,8 +113,7 @@ internal sealed class ItemHeap(PageSpace? space)
     public long DeadlineAt(ItemAddress at) => HeaderAt(at).Deadline;
 
     /// <inheritdoc cref="Item.Size"/>
-    public long SizeAt(ItemAddress at) =>
-        Get(at.Segment).Large is null ? HeaderAt(at).Length + Item.IndexBytes : Borrow(at).Size;
+    public long SizeAt(ItemAddress at) => HeaderAt(at).Length + Item.IndexBytes + Get(at.Segment).LargeBytes;
 
     public Item Read(ItemAddress at)
     {
@@ -173,6 +181,7 @@ internal sealed class ItemHeap(PageSpace? space)
         item.Key.Span.CopyTo(record[HeaderBytes..]);
         inline.CopyTo(record[(HeaderBytes + header.KeyLength)..]);
         segment.Used += header.Length;
+        segment.LargeBytes = LargeBytesOf(item);
         segment.Live += header.Length;
         _live += header.Length;
         return at;
@@ -200,7 +209,8 @@ internal sealed class ItemHeap(PageSpace? space)
             || current.Data.Generation <= pages.Space.Pinned
         )
             return false;
-        Own(at.Segment).Large = item.Value.Tree;
+        ref var segment = ref Own(at.Segment);
+        (segment.Large, segment.LargeBytes) = (item.Value.Tree, LargeBytesOf(item));
         ref var header = ref HeaderAt(at);
         (header.Deadline, header.Version, header.Type) = (item.Deadline, item.Version, item.Value.Type.Tag);
         return true;
@@ -269,6 +279,8 @@ internal sealed class ItemHeap(PageSpace? space)
         return tree;
     }
 
+    private static long LargeBytesOf(in Item item) => item.Value.IsLarge ? item.Value.Size + Item.LargeOverhead : 0;
+
     /// <summary>A slice would keep the rest of its array alive.</summary>
     private static byte[] Whole(Bytes bytes) =>
         MemoryMarshal.TryGetArray(bytes.Memory, out var slice)
@@ -317,7 +329,8 @@ internal sealed class ItemHeap(PageSpace? space)
         if (_space is null)
             return;
         _space.Retire(segment.Data);
-        (segment.Large as RecordTree)?.Pages?.RemoveKey();
+        if (segment.Large is RecordTree tree)
+            tree.Pages?.RemoveKey(tree);
     }
 
     private ref Header HeaderAt(ItemAddress at) =>

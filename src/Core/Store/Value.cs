@@ -67,7 +67,7 @@ internal readonly record struct Item(Bytes Key, Value Value, long Version, long 
     private const int Overhead = ItemHeap.HeaderBytes + IndexBytes;
 
     /// <summary>The objects around a value that is not stored inline.</summary>
-    private const int LargeOverhead = 192;
+    public const int LargeOverhead = 192;
 
     public const int IndexBytes = 32;
 

@@ -17,14 +17,17 @@ internal sealed class RecordTree(in TreeNode root, bool isText)
     public const int MaxChunkBytes = 4096;
     public const int MaxChildren = 16;
 
-    private readonly TreeNode _root = root;
+    private TreeNode _root = root;
 
     public ref readonly TreeNode Root => ref _root;
 
     public bool IsText => isText;
 
     /// <summary>Null unless this is a version in a replica's map, which the map's next write may change or free.</summary>
-    public TreePages? Pages { get; init; }
+    public TreePages? Pages { get; private init; }
+
+    /// <summary>The generation of its <see cref="Pages"/> in which it was created.</summary>
+    public long Generation { get; private init; }
 
     /// <summary>If it is set, any thread may read the tree, and gets copies of the leaves.</summary>
     public PinHandle? Pin { get; init; }
@@ -34,15 +37,26 @@ internal sealed class RecordTree(in TreeNode root, bool isText)
     /// <summary>Approximate memory use. The size classes and the branches add about an eighth to small leaves.</summary>
     public long Size => _root.Bytes + (isText ? 0 : _root.Bytes / 8);
 
+    /// <summary>The newest version of a tree in a replica's map.</summary>
+    public static RecordTree In(TreePages pages, in TreeNode root, bool isText) =>
+        new(root, isText) { Pages = pages, Generation = pages.Current = pages.Space.Generation };
+
+    /// <summary>Turns this into the next version. No pin may see it.</summary>
+    /// <remarks>A new object for each edit would make every young collection scan the old objects that refer to it.</remarks>
+    public RecordTree Replace(in TreeNode next)
+    {
+        (_root, Pages!.Current) = (next, Generation);
+        return this;
+    }
+
     public RecordTree Under(PinHandle pin) => new(_root, isText) { Pin = pin };
 
     /// <summary>A copy that owns its leaves.</summary>
     public RecordTree CopyTo(PageSpace space)
     {
-        var pages = new TreePages(space);
-        pages.Current = new(Copy(_root, space), isText) { Pages = pages };
+        var copy = In(new TreePages(space), Copy(_root, space), isText);
         Pin?.ThrowIfDisposed();
-        return pages.Current;
+        return copy;
     }
 
     /// <summary>Turns a part of a leaf into something that the reader may keep for as long as it may use this tree.</summary>
@@ -115,7 +129,7 @@ internal sealed class RecordTree(in TreeNode root, bool isText)
         Pin?.ThrowIfDisposed();
     }
 
-    private static int LastNotAbove(TreeNode[] children, int low, ReadOnlySpan<byte> key, ulong prefix)
+    private static int LastNotAbove(Span<TreeNode> children, int low, ReadOnlySpan<byte> key, ulong prefix)
     {
         for (var high = children.Length - 1; low < high; )
         {
@@ -139,7 +153,13 @@ internal sealed class RecordTree(in TreeNode root, bool isText)
     private static TreeNode Copy(in TreeNode node, PageSpace space)
     {
         if (!node.IsLeaf)
-            return new(Array.ConvertAll(node.Children, child => Copy(child, space)), space.Generation);
+        {
+            var branch = node.CopyBranch(space.Generation);
+            foreach (ref var child in branch.Children)
+                child = Copy(child, space);
+            return branch;
+        }
+
         var source = node.Leaf;
         var page = Page.Allocate(space, source.Length);
         source.Span.CopyTo(page.Span);

@@ -69,14 +69,7 @@ internal ref struct Splicer
     {
         var builder = new TreeBuilder([], space is null ? null : new TreePages(space), DataType.String);
         builder.AddLeaves(text, text.Length, replaced: null, fills: true);
-        return Complete(builder, builder.Root()!.Value, isText: true, pin: null);
-    }
-
-    private static RecordTree Complete(in TreeBuilder builder, in TreeNode root, bool isText, PinHandle? pin)
-    {
-        var tree = new RecordTree(root, isText) { Pages = builder.Pages, Pin = pin };
-        builder.Pages?.Current = tree;
-        return tree;
+        return builder.Complete(builder.Root()!.Value);
     }
 
     private Value EditInline(in Value before, PageSpace? space, int maxInlineBytes)
@@ -89,7 +82,7 @@ internal ref struct Splicer
             return new Value(before.Type, new Bytes(_records.Written.ToArray()));
         _builder = _builder.For(space is null ? null : new TreePages(space));
         AddLeaves(replaced: null, appends);
-        return new Value(before.Type, default, Complete(_builder, _builder.Root()!.Value, _isText, pin: null));
+        return new Value(before.Type, default, _builder.Complete(_builder.Root()!.Value));
     }
 
     private Value EditTree(DataType type, RecordTree tree, PageSpace? space, int maxInlineBytes)
@@ -98,14 +91,14 @@ internal ref struct Splicer
         {
             tree = tree.Pages is { IsShared: false } own && own.Space == space ? tree : tree.CopyTo(space);
             _builder = _builder.For(tree.Pages);
-            tree.Pages!.Current = null;
+            tree.Pages!.Current = 0;
         }
 
         Visit(tree.Root, 0);
         var result =
             _builder.Root() is not { } root ? default
             : root.IsLeaf && root.Bytes <= maxInlineBytes ? new Value(type, Unpage(root))
-            : new Value(type, default, Complete(_builder, root, _isText, tree.Pin));
+            : new Value(type, default, _builder.Complete(root, tree));
         tree.Pin?.ThrowIfDisposed();
         return result;
     }
@@ -159,7 +152,8 @@ internal ref struct Splicer
     private void VisitBranch(in TreeNode branch, int offset, int end)
     {
         var (nodes, first) = (_builder.Nodes, _builder.Nodes.Count);
-        var (children, generation) = _builder.Own(branch);
+        var owned = _builder.Own(branch);
+        var children = owned.Children;
         var (count, bytes) = (branch.Count, branch.Bytes);
         for (var i = 0; i < children.Length && StartsBefore(end); i++)
         {
@@ -169,10 +163,10 @@ internal ref struct Splicer
                 Visit(children[i], offset);
                 if (nodes.Count != first + 1 || MustMerge(children, i, nodes[first]))
                 {
-                    nodes.InsertRange(first, children.AsSpan(0, i));
+                    nodes.InsertRange(first, children[..i]);
                     for (offset = next; ++i < children.Length; offset += children[i].Count)
                         Visit(children[i], offset);
-                    _builder.Group(first, compresses: _hasInserted);
+                    _builder.Group(first, compresses: _hasInserted, owned.Slots);
                     return;
                 }
 
@@ -185,10 +179,10 @@ internal ref struct Splicer
             offset = next;
         }
 
-        nodes.Add(new(children, generation, count, bytes));
+        nodes.Add(new(owned, count, bytes));
     }
 
-    private readonly bool MustMerge(TreeNode[] children, int index, in TreeNode replacement) =>
+    private readonly bool MustMerge(Span<TreeNode> children, int index, in TreeNode replacement) =>
         replacement.Bytes < children[index].Bytes
         && (
             (index > 0 && _builder.CanMerge(children[index - 1], replacement))

@@ -23,9 +23,14 @@ internal readonly struct TreeBuilder(List<TreeNode> nodes, TreePages? pages, Dat
     /// <summary>The same builder for another owner of the pages.</summary>
     public TreeBuilder For(TreePages? owner) => new(nodes, owner, type);
 
-    /// <summary>The children of a branch, in an array that may be changed.</summary>
-    public (TreeNode[] Children, long Generation) Own(in TreeNode branch) =>
-        branch.Generation > _pinned ? (branch.Children, branch.Generation) : ([.. branch.Children], Generation);
+    /// <summary>The branch, or a copy of it, with children that may be changed.</summary>
+    public TreeNode Own(in TreeNode branch) => branch.Generation > _pinned ? branch : branch.CopyBranch(Generation);
+
+    /// <param name="previous">The version that the root replaces, if any.</param>
+    public RecordTree Complete(in TreeNode root, RecordTree? previous = null) =>
+        pages is null ? new(root, _isText) { Pin = previous?.Pin }
+        : previous?.Generation > _pinned ? previous.Replace(root)
+        : In(pages, root, _isText);
 
     /// <summary>Pushes the leaves for a run of records.</summary>
     /// <param name="replaced">The leaf that had them. It is reused or retired.</param>
@@ -64,7 +69,8 @@ internal readonly struct TreeBuilder(List<TreeNode> nodes, TreePages? pages, Dat
 
     /// <summary>Replaces the siblings from <paramref name="first"/> on by their parents.</summary>
     /// <param name="compresses">False after a removal, which has just expanded a leaf that the next one probably needs too.</param>
-    public void Group(int first, bool compresses = true)
+    /// <param name="spare">The slots of the owned branch that they come from. The last parent may reuse them.</param>
+    public void Group(int first, bool compresses = true, TreeNode[]? spare = null)
     {
         var siblings = CollectionsMarshal.AsSpan(nodes)[first..];
         if (compresses && type.CompressedBelow > 0 && siblings is [{ IsLeaf: true }, ..])
@@ -74,7 +80,7 @@ internal readonly struct TreeBuilder(List<TreeNode> nodes, TreePages? pages, Dat
         for (var i = 0L; i < parents; i++)
         {
             var (from, to) = ((int)(i * siblings.Length / parents), (int)((i + 1) * siblings.Length / parents));
-            siblings[(int)i] = new(siblings[from..to].ToArray(), Generation);
+            siblings[(int)i] = Branch(siblings[from..to], i == parents - 1 ? spare : null);
         }
 
         CollectionsMarshal.SetCount(nodes, first + parents);
@@ -106,6 +112,18 @@ internal readonly struct TreeBuilder(List<TreeNode> nodes, TreePages? pages, Dat
         && !leaf.IsCompressed
         && length > 0
         && PagePool.CapacityFor(length) == PagePool.CapacityFor((int)leaf.Bytes);
+
+    /// <summary>A large branch that grows gets room for all children, because each array that it outgrows is old garbage.</summary>
+    private TreeNode Branch(ReadOnlySpan<TreeNode> children, TreeNode[]? spare)
+    {
+        var length = children.Length;
+        var grows = pages is not null && spare?.Length < length && length > MaxChildren / 2;
+        var slots =
+            spare?.Length >= length && spare.Length <= 2 * length ? spare : new TreeNode[grows ? MaxChildren : length];
+        children.CopyTo(slots);
+        slots.AsSpan(length).Clear();
+        return new(slots, length, Generation);
+    }
 
     private TreeNode NewLeaf(ReadOnlySpan<byte> records, int count) =>
         Fill(Page.Allocate(pages?.Space, records.Length), records, count);
@@ -180,7 +198,7 @@ internal readonly struct TreeBuilder(List<TreeNode> nodes, TreePages? pages, Dat
         if (!left.IsLeaf)
         {
             TreeNode[] children = [.. left.Children, .. right.Children];
-            return new(children[..MergeSmall(children)], Generation);
+            return Branch(children.AsSpan(0, MergeSmall(children)), spare: null);
         }
 
         var page = Page.Allocate(pages?.Space, (int)(left.Bytes + right.Bytes));

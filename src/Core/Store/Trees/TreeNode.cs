@@ -6,13 +6,12 @@ namespace Failover.Core.Store.Trees;
 /// <summary>A leaf or a branch of a <see cref="RecordTree"/>, with the totals below it. It is stored in its parent's array.</summary>
 internal readonly record struct TreeNode
 {
-    private const int Branch = -1;
     private const int Compressed = 1 << 30;
 
     /// <summary>A leaf's array, or a branch's children.</summary>
     private readonly object _content;
 
-    /// <summary>A leaf's offset, which may have the flag <see cref="Compressed"/>, or <see cref="Branch"/>.</summary>
+    /// <summary>A leaf's offset, which may have the flag <see cref="Compressed"/>, or the negated number of a branch's children.</summary>
     private readonly int _offset;
 
     /// <param name="prefix">See <see cref="Prefix"/>.</param>
@@ -31,22 +30,30 @@ internal readonly record struct TreeNode
     public TreeNode(in Page leaf, int count, ulong prefix, long bytes)
         : this(leaf, count, prefix) => (_offset, Bytes) = (leaf.Offset | Compressed, bytes);
 
-    /// <summary>A branch whose totals are known.</summary>
-    public TreeNode(TreeNode[] children, long generation, int count, long bytes) =>
+    /// <summary>A branch whose children have been changed in place, and whose totals are known.</summary>
+    public TreeNode(in TreeNode branch, int count, long bytes) =>
         (_content, _offset, Count, Bytes, Generation, Prefix) = (
-            children,
-            Branch,
+            branch._content,
+            branch._offset,
             count,
             bytes,
-            generation,
-            children[0].Prefix
+            branch.Generation,
+            branch.Children[0].Prefix
         );
 
-    public TreeNode(TreeNode[] children, long generation)
+    /// <param name="length">The number of slots that hold children.</param>
+    public TreeNode(TreeNode[] slots, int length, long generation)
     {
-        (_content, _offset, Generation, Prefix) = (children, Branch, generation, children[0].Prefix);
-        foreach (ref readonly var child in children.AsSpan())
+        (_content, _offset, Generation, Prefix) = (slots, -length, generation, slots[0].Prefix);
+        foreach (ref readonly var child in slots.AsSpan(0, length))
             (Count, Bytes) = (Count + child.Count, Bytes + child.Bytes);
+    }
+
+    /// <summary>The same branch in another array.</summary>
+    private TreeNode(in TreeNode branch, long generation)
+    {
+        this = branch;
+        (_content, Generation) = (branch.Children.ToArray(), generation);
     }
 
     /// <summary>The number of records.</summary>
@@ -63,11 +70,14 @@ internal readonly record struct TreeNode
 
     public LeafMarks Marks { get; init; }
 
-    public bool IsLeaf => _offset != Branch;
+    public bool IsLeaf => _offset >= 0;
 
     public bool IsCompressed => _offset >= Compressed;
 
-    public TreeNode[] Children => (TreeNode[])_content;
+    public Span<TreeNode> Children => Slots.AsSpan(0, -_offset);
+
+    /// <summary>The array of <see cref="Children"/>, which may have room for more.</summary>
+    public TreeNode[] Slots => (TreeNode[])_content;
 
     public Page Leaf
     {
@@ -94,6 +104,8 @@ internal readonly record struct TreeNode
 
     /// <inheritdoc cref="Span"/>
     public ReadOnlyMemory<byte> Memory => new((byte[])_content, _offset, (int)Bytes);
+
+    public TreeNode CopyBranch(long generation) => new(this, generation);
 
     /// <summary>The first eight bytes, padded with zeros. Records whose prefixes differ compare like their prefixes.</summary>
     public static ulong PrefixOf(ReadOnlySpan<byte> record)

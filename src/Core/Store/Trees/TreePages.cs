@@ -13,18 +13,19 @@ internal sealed class TreePages(PageSpace space) : PinChain
 
     public override PageSpace Space => space;
 
-    /// <summary>The newest version. It is null during an edit, so that a failure cannot free a page twice.</summary>
-    public RecordTree? Current { get; set; }
+    /// <summary>The generation of the newest version. It is 0 during an edit, so that a failure cannot free a page twice.</summary>
+    public long Current { get; set; }
 
     public bool IsShared => Volatile.Read(ref _keys) > 1;
 
     public void AddKey() => Interlocked.Increment(ref _keys);
 
     /// <summary>Retires the tree with its last key.</summary>
-    public void RemoveKey()
+    /// <param name="version">The version that the key had.</param>
+    public void RemoveKey(RecordTree version)
     {
-        if (Interlocked.Decrement(ref _keys) == 0 && Current is { } last)
-            RetireAll(last.Root);
+        if (Interlocked.Decrement(ref _keys) == 0 && version.Generation == Current)
+            RetireAll(version.Root);
     }
 
     /// <summary>Retires the leaves of a subtree that the live data no longer uses.</summary>
@@ -48,7 +49,7 @@ internal sealed class TreePages(PageSpace space) : PinChain
             return;
         }
 
-        foreach (ref readonly var child in node.Children.AsSpan())
+        foreach (ref readonly var child in node.Children)
             RetireNow(child);
     }
 }

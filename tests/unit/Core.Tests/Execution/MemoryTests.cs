@@ -101,7 +101,7 @@ public sealed class MemoryTests : ExecutionStories
     [InlineData(2, true, 4_000, 6_000)]
     public void Old_entries_are_kept_only_while_a_copy_is_out_of_sync(int copies, bool isMoving, int min, int max)
     {
-        Options = Options with { RetainedBytes = 6_400 };
+        Options = Options with { RetainedBytes = 25_600 };
         GivenExecuting();
         var view = Replica.View! with { Placement = isMoving ? [A, B, C] : [] };
         Step(new ReplicaInput.ViewCommitted(view, 1_000, null) { Copies = copies });

@@ -84,7 +84,7 @@ public sealed class CompactEncodingTests
 
         Assert.Equal(model[333..], new RecordSequence(stream).Range(0, model.Count - 333));
 
-        static long PageBytes(TreeNode node) => node.IsLeaf ? node.Leaf.Length : node.Children.Sum(PageBytes);
+        static long PageBytes(TreeNode node) => node.IsLeaf ? node.Leaf.Length : node.Children.ToArray().Sum(PageBytes);
     }
 
     private static Value With(Value set, IEnumerable<Bytes> members) =>
