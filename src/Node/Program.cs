@@ -102,6 +102,9 @@ static async Task<ExitReason> Run(CommandLine commandLine, bool isFirst, Cancell
         ShutdownWatchdog.Start();
     }
 
+    // Only here: an application that embeds a node keeps its own settings for the garbage collector.
+    if (app.Services.GetRequiredService<NodeSettings>().HasData)
+        HeapCompaction.OfProcess.Start(app.Services.GetRequiredService<ILogger<HeapCompaction>>());
     using var traces = app.StartTraceExport();
     app.MapFailover();
     await app.StartAsync(asked);

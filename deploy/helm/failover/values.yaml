@@ -27,7 +27,7 @@ backup:
   # Empty: the cluster's default.
   className: ""
 
-# A CPU limit delays heartbeats, so there is none. The data may use a third of the memory limit.
+# A CPU limit delays heartbeats, so there is none. The data may use about 40% of the memory limit.
 resources:
   requests: { cpu: 500m, memory: 256Mi }
   limits: { memory: 512Mi }

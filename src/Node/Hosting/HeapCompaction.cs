@@ -59,7 +59,7 @@ internal sealed partial class HeapCompaction(double factor)
 
     private void Check()
     {
-        // In other modes the runtime's own rule applies, and any collection would end an application's no-GC region.
+        // In other modes the runtime's own rule applies.
         if (GCSettings.LatencyMode != GCLatencyMode.SustainedLowLatency)
             return;
         var before = OldGeneration();

@@ -60,7 +60,7 @@ internal sealed partial class NodeActors : IDisposable
         _log = loggers.CreateLogger<NodeActors>();
         _runtime = new NodeRuntime(settings, disk, system, metrics, _log);
         var (nodeStatus, directory, stateCache) = (_runtime.NodeStatus, _runtime.Directory, _runtime.StateCache);
-        Memory = memory ?? new NodeMemory(settings.Memory, new(new ProcessSlabs()));
+        Memory = memory ?? new NodeMemory(settings.Memory, new(new ProcessSlabs(settings.HugePages)));
         RedisLimits = RedisConnections.LimitsOf(settings, Memory);
         _feed = new ChangeFeed(TimeProvider.System, settings.Memory[MemoryUse.Watches]);
         PubSub = new PubSub { IsCluster = settings.Redis.IsCluster };

@@ -86,11 +86,8 @@ internal sealed partial class NodeHost(
         ShutdownWatchdog.Extension = ShutdownLimits.Extension(settings, application);
         if (settings.Upgrade is not ("automatic" or "manual"))
             LogUnknownUpgrade(settings.Upgrade);
-        if (settings.HugePages)
-            HugePages.Start();
         if (settings.HasData)
         {
-            HeapCompaction.OfProcess.Start(loggers.CreateLogger<HeapCompaction>());
             _trims = TimeProvider.System.CreateTimer(
                 _ => memory.Pages?.Trim(),
                 null,

@@ -170,7 +170,7 @@ internal sealed class WarmUp
                     Partition = Partition,
                     Run = Run,
                     Memory = new Core.Memory.NodeMemory(new(1 << 30)).OpenAccount(),
-                    Pages = new Core.Store.Pages.SlabPool(new ProcessSlabs()),
+                    Pages = new Core.Store.Pages.SlabPool(new ProcessSlabs(usesHugePages: false)),
                 },
                 Snapshot.Empty,
                 [],

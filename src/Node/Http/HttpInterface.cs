@@ -41,10 +41,11 @@ internal static class HttpInterface
         services.AddSingleton<MetricsRegistry>().AddSingleton<RequestMetrics>().AddSingleton<EventStream>();
         services.AddSingleton<MetricsHistory>().AddSingleton<KeyStream>().AddSingleton<LargeBodies>();
         services.AddSingleton<LargeResponses>().AddSingleton<DataHistory>();
-        services.AddSingleton(provider => new NodeMemory(
-            provider.GetRequiredService<NodeSettings>().Memory,
-            new(new ProcessSlabs())
-        ));
+        services.AddSingleton(provider =>
+        {
+            var settings = provider.GetRequiredService<NodeSettings>();
+            return new NodeMemory(settings.Memory, new(new ProcessSlabs(settings.HugePages)));
+        });
         // Lets the application add its own metrics to /metrics.
         services.AddSingleton(provider => provider.GetRequiredService<MetricsRegistry>().Create);
         services.ConfigureHttpJsonOptions(json =>

@@ -17,6 +17,9 @@ internal sealed partial class Fill(
     private const int Pipelined = 100;
     private static readonly string Padding = new('x', 50);
 
+    /// <summary>A write that a full store accepts, once the key exists.</summary>
+    private static readonly string[] Overwrite = ["SET", "fill:overwritten", new('x', 64 << 10)];
+
     private readonly string[] _nodes = [.. formation.Nodes.Where(n => n.Roles.Contains("data")).Select(n => n.Name)];
     private readonly List<int> _batches = [];
     private readonly List<string> _times = [];
@@ -33,17 +36,16 @@ internal sealed partial class Fill(
         var before = await DataBytes();
         await Step("fill", Store);
         var full = await DataBytes();
-        Expect(
-            full >= ((long)options.Heap << 20) / 3 * 0.98,
-            $"writes were refused with only {full >> 20} MiB of data"
-        );
+        Expect(full >= ((long)options.Heap << 20) / 2, $"writes were refused with only {full >> 20} MiB of data");
         await Step("restart", () => Restart(wiped: [], [.. formation.Nodes.Select(node => node.Name)]));
         await Step("rejoin", () => Restart(wiped: [_nodes[0]], [_nodes[0]]));
+        await Step("catch up", CatchUp);
         await Step("export", Export);
         await Step("drain", Drain);
         var left = await DataBytes() - before;
         Expect(left < 1 << 20, $"{left >> 20} MiB are still counted after the drain");
         await Send(keys, i => ["DEL", KeyOf(i)], _ => { });
+        await Send(1, _ => ["DEL", Overwrite[1]], _ => { });
         return $"{Elements} elements, {full >> 20} MiB; {string.Join(", ", _times)}; at most {_peakBytes >> 20} MiB resident";
     }
 
@@ -77,6 +79,7 @@ internal sealed partial class Fill(
 
     private async Task Store()
     {
+        await Send(1, _ => Overwrite, _ => { });
         using var redis = await Connect();
         for (var (first, isFull) = (0, false); !isFull; first += Pipelined)
         {
@@ -104,6 +107,19 @@ internal sealed partial class Fill(
         await Task.WhenAll(processes.Select(process => process.WaitForExit()));
         foreach (var node in wiped)
             Directory.Delete(Path.Combine(formation.Directory, node), recursive: true);
+        await Start(nodes);
+    }
+
+    /// <summary>A node misses more writes than the log keeps, so that it receives a snapshot while it has its old data.</summary>
+    private async Task CatchUp()
+    {
+        await formation.StopNode(_nodes[1]);
+        await Send(Math.Min(options.Heap, 2_500), _ => Overwrite, _ => { });
+        await Start([_nodes[1]]);
+    }
+
+    private async Task Start(string[] nodes)
+    {
         await formation.StartNodes(nodes);
         await formation.Until(
             nodes[0],

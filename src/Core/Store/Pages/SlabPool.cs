@@ -12,6 +12,9 @@ internal interface ISlabSource
     /// <summary>Gives the memory behind a part of such an array back to the system. The part stays usable.</summary>
     void Discard(ArraySegment<byte> part);
 
+    /// <summary>Moves an array that is fully in use to huge pages, if the system has them. It may take milliseconds.</summary>
+    void Collapse(byte[] slab);
+
     /// <inheritdoc cref="PagePool.Defer"/>
     void Defer(Action free);
 }
@@ -45,6 +48,8 @@ internal sealed class SlabPool(ISlabSource source) : PagePool
 
         /// <summary>The free runs that take no physical memory.</summary>
         public ulong Discarded { get; set; } = ulong.MaxValue;
+
+        public bool IsCollapsed { get; set; }
     }
 
     private sealed class Run(byte[] bytes, int start)
@@ -108,23 +113,30 @@ internal sealed class SlabPool(ISlabSource source) : PagePool
 
     public override void Defer(Action free) => source.Defer(free);
 
-    /// <summary>Gives the runs that have been free since the previous call back to the system. Call it periodically.</summary>
+    /// <summary>Gives the runs that have been free since the previous call back to the system, and collapses full slabs. Call it periodically.</summary>
     public void Trim()
     {
         // One slab at a time, so that writes do not wait for long.
         for (var next = 0; ; )
         {
+            Slab slab;
+            bool hasFilled;
             lock (_lock)
             {
                 if (next >= _slabs.Count)
                     return;
-                var slab = _slabs[next];
+                slab = _slabs[next];
                 DiscardIdle(slab);
+                hasFilled = slab is { Discarded: 0, IsCollapsed: false };
+                slab.IsCollapsed = slab.Discarded == 0;
                 if (slab.Discarded == ulong.MaxValue && _slabOf.Remove(slab.Bytes))
                     _slabs.RemoveAt(next);
                 else
                     next++;
             }
+
+            if (hasFilled)
+                source.Collapse(slab.Bytes);
         }
     }
 

@@ -123,6 +123,8 @@ public sealed class SnapshotMemoryTests : ExecutionStories, ISlabSource
 
     void ISlabSource.Discard(ArraySegment<byte> part) { }
 
+    void ISlabSource.Collapse(byte[] slab) { }
+
     void ISlabSource.Defer(Action free) => free();
 
     private static Command.Put PutOf(int key, char digit) => new($"{key}", new string(digit, 9_700));

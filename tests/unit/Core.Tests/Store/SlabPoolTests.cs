@@ -7,6 +7,7 @@ public sealed class SlabPoolTests : ISlabSource
     private readonly SlabPool _pool;
     private long _allocated;
     private long _discarded;
+    private long _collapsed;
 
     public SlabPoolTests() => _pool = new SlabPool(this);
 
@@ -54,6 +55,18 @@ public sealed class SlabPoolTests : ISlabSource
     }
 
     [Fact]
+    public void Only_full_slabs_move_to_huge_pages_and_only_once()
+    {
+        for (var i = 0; i < 100; i++)
+            _pool.Rent(PagePool.MaxPageBytes);
+
+        _pool.Trim();
+        _pool.Trim();
+
+        Assert.Equal((8 << 20, 4 << 20), (_allocated, _collapsed));
+    }
+
+    [Fact]
     public void A_size_class_wastes_at_most_an_eighth() =>
         Assert.All(Enumerable.Range(1, PagePool.MaxVariableBytes), length =>
             Assert.InRange(PagePool.CapacityFor(length), length, length + Math.Max(15, length / 8))
@@ -70,6 +83,8 @@ public sealed class SlabPoolTests : ISlabSource
         _discarded += part.Count;
         part.AsSpan().Clear();
     }
+
+    void ISlabSource.Collapse(byte[] slab) => _collapsed += slab.Length;
 
     void ISlabSource.Defer(Action free) => free();
 }
