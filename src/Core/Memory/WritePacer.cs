@@ -3,7 +3,7 @@ namespace Failover.Core.Memory;
 /// <summary>Slows a partition's writes while the pages that snapshots keep threaten to exhaust the node's memory.</summary>
 /// <remarks>
 /// As with the write throttle of ZFS, the delay grows as the headroom shrinks, so that a checkpoint or a transfer ends before the memory
-/// does. Writes never wait for a client: if none of those is under way, or the memory runs out anyway, snapshots lose their pins.
+/// does. Writes do not wait for a client, which may never finish. When the headroom is gone, the oldest snapshot loses its pin.
 /// </remarks>
 internal sealed class WritePacer(NodeMemory? node)
 {
@@ -40,9 +40,9 @@ internal sealed class WritePacer(NodeMemory? node)
         (var growth, _footprint) = (footprint - _footprint, footprint);
         if (growth <= 0 || node is not { KeptBytes: > 0, Pages.Pins: var pins, Headroom: var headroom })
             return;
-        if (headroom >= node.Budget.Total / MarginDivisor)
+        if (headroom <= 0 && pins.RevokeOldest())
             return;
-        if ((headroom <= 0 || node.Reserved == 0) && pins.RevokeOldest())
+        if (headroom > (node.Reserved == 0 ? 0 : node.Budget.Total / MarginDivisor))
             return;
 
         // At this pace, the headroom lasts for as long as it takes to write all data.

@@ -97,6 +97,8 @@ internal sealed class ItemHeap(PageSpace? space)
         return copy;
     }
 
+    public void ThrowIfUnpinned() => _pin?.ThrowIfDisposed();
+
     public ReadOnlySpan<byte> KeyAt(ItemAddress at)
     {
         var record = Get(at.Segment).Data.Span[at.Offset..];

@@ -26,6 +26,9 @@ internal sealed partial class KeyTable
                         yield return slot.At;
                 }
             }
+
+            // A leaf whose page was reused may have looked empty.
+            _heap.ThrowIfUnpinned();
         }
     }
 

@@ -14,6 +14,7 @@ internal static class MapCodec
                 continue;
             map.ThrowIfUnpinned();
             yield return chunk.Written;
+            map.ThrowIfUnpinned();
             chunk.Length = 0;
         }
 

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Failover.Core.Store.Pages;
 
 namespace Failover.Node.Feed;
 
@@ -29,7 +30,7 @@ internal sealed class PrefixListings(History history)
 
     /// <summary>Lists a state that is no older than this call.</summary>
     /// <param name="partitions">In ascending order.</param>
-    /// <returns>Null if one of the replicas has stopped.</returns>
+    /// <returns>Null if one of the replicas has stopped, or needed the memory of its snapshot.</returns>
     public async Task<Listing?> List(KeyFilter filter, int[] partitions)
     {
         Task<Scanned> scan;
@@ -47,12 +48,10 @@ internal sealed class PrefixListings(History history)
         }
 
         var scanned = await scan.ConfigureAwait(false);
-        var (parts, matches) = (
-            partitions.Select(p => scanned.Parts[p]).OfType<PartitionListing>().ToArray(),
-            scanned.Matches[filter]
-        );
+        var parts = partitions.Select(p => scanned.Parts[p]).OfType<PartitionListing>().ToArray();
         if (parts.Length < partitions.Length)
             return null;
+        var matches = scanned.Matches[filter];
         return new(
             Array.ConvertAll(parts, part => part.At),
             matches.Count < MaxCollected
@@ -77,6 +76,10 @@ internal sealed class PrefixListings(History history)
                 TaskCreationOptions.HideScheduler,
                 new OwnThreadScheduler("failover-list")
             );
+        }
+        catch (SnapshotRevokedException)
+        {
+            return new(requests.Partitions.ToDictionary(p => p, PartitionListing? (_) => null), []);
         }
         finally
         {

@@ -25,14 +25,15 @@ internal sealed unsafe class SortedItems : IDisposable
         ];
         var capacity = _tables.Sum(table => table.Keys.Count);
         _index = (Entry*)NativeMemory.Alloc((nuint)capacity, (nuint)sizeof(Entry));
-        var entries = new Span<Entry>(_index, capacity);
-        foreach (var (number, (keys, map)) in _tables.Index())
+        try
         {
-            foreach (var at in keys.Addresses.Where(at => !keys.Borrow(at).IsExpiredAt(map.Time)))
-                entries[Count++] = new Entry(number, at);
+            Fill(new Span<Entry>(_index, capacity));
         }
-
-        entries[..Count].Sort((a, b) => KeyOf(a).SequenceCompareTo(KeyOf(b)));
+        catch
+        {
+            Dispose();
+            throw;
+        }
     }
 
     public int Count { get; private set; }
@@ -52,6 +53,18 @@ internal sealed unsafe class SortedItems : IDisposable
         NativeMemory.Free(_index);
         _index = null;
         Count = 0;
+    }
+
+    /// <remarks>If a map loses its pin during the sort, the order is wrong, but reading any of its items then throws.</remarks>
+    private void Fill(Span<Entry> entries)
+    {
+        foreach (var (number, (keys, map)) in _tables.Index())
+        {
+            foreach (var at in keys.Addresses.Where(at => !keys.Borrow(at).IsExpiredAt(map.Time)))
+                entries[Count++] = new Entry(number, at);
+        }
+
+        entries[..Count].Sort((a, b) => KeyOf(a).SequenceCompareTo(KeyOf(b)));
     }
 
     private ReadOnlySpan<byte> KeyOf(Entry entry) => _tables[entry.Table].Keys.KeyAt(entry.At);

@@ -203,6 +203,8 @@ internal readonly struct RecordSequence
         var reader = new PackedReader(Lend(LeafAt(index, out var first, out _)).Memory);
         while (!reader.IsAtEnd && first + leaf.Count < end)
             leaf.Add(reader.ReadText());
-        return first;
+
+        // A revoked snapshot may read a reused page, and must not read it again and again.
+        return first + leaf.Count > index ? first : throw new InvalidDataException("a leaf has too few records");
     }
 }

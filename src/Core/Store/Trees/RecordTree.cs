@@ -129,7 +129,7 @@ internal sealed class RecordTree(in TreeNode root, bool isText)
         Pin?.ThrowIfDisposed();
     }
 
-    private static int LastNotAbove(Span<TreeNode> children, int low, ReadOnlySpan<byte> key, ulong prefix)
+    private static int LastNotAbove(ReadOnlySpan<TreeNode> children, int low, ReadOnlySpan<byte> key, ulong prefix)
     {
         for (var high = children.Length - 1; low < high; )
         {

@@ -182,7 +182,7 @@ internal ref struct Splicer
         nodes.Add(new(owned, count, bytes));
     }
 
-    private readonly bool MustMerge(Span<TreeNode> children, int index, in TreeNode replacement) =>
+    private readonly bool MustMerge(ReadOnlySpan<TreeNode> children, int index, in TreeNode replacement) =>
         replacement.Bytes < children[index].Bytes
         && (
             (index > 0 && _builder.CanMerge(children[index - 1], replacement))

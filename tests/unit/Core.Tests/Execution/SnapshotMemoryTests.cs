@@ -58,6 +58,21 @@ public sealed class SnapshotMemoryTests : ExecutionStories, ISlabSource
     }
 
     [Fact]
+    public void A_listing_that_loses_its_pages_does_not_end_as_if_it_were_complete()
+    {
+        GivenFullPrimary();
+        using var addresses = Replica.Committed.Database(0)!.Addresses.GetEnumerator();
+        Assert.True(addresses.MoveNext());
+
+        OverwriteAll();
+
+        Assert.Throws<SnapshotRevokedException>(() =>
+        {
+            while (addresses.MoveNext()) { }
+        });
+    }
+
+    [Fact]
     public void A_transfer_that_loses_its_pages_starts_over()
     {
         GivenFullPrimary();
