@@ -10,12 +10,14 @@ internal sealed class ReplicaMemory(ReplicaContext context)
     private const int InSyncRetentionDivisor = 256;
     private const long MaxSlack = 4 << 20;
     private const long MaxCatchUpBytes = 256 << 20;
+    private const long DefragmentedBytesPerSecond = 16 << 20;
 
     private readonly ReplicaData _data = context.Data;
     private readonly MemoryAccount? _account = context.Options.Memory;
     private (long Through, long Bytes) _uncommitted;
     private long _transferBytes;
     private bool _isCheckpointing;
+    private Instant _trimmedAt;
 
     public WritePacer Pacer { get; } = new(context.Options.Memory?.Node);
 
@@ -118,6 +120,10 @@ internal sealed class ReplicaMemory(ReplicaContext context)
     public void Trim(long unneededThrough)
     {
         _data.Compact(unneededThrough, context.Options.RetainedEntries, RetainedLogBytes, CatchUpBytes);
+        _data.Map.Defragment(
+            (long)(Math.Clamp((context.Now - _trimmedAt).TotalSeconds, 0, 1) * DefragmentedBytesPerSecond)
+        );
+        _trimmedAt = context.Now;
         if (_account is not { Node: var node })
             return;
 

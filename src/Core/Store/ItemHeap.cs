@@ -83,6 +83,12 @@ internal sealed class ItemHeap(PageSpace? space)
     /// <summary>The size of the segment table, which does not shrink.</summary>
     public long TableBytes => (long)_highest * DescriptorBytes;
 
+    /// <summary>The number of descriptors in the segment table.</summary>
+    public int Segments => _highest;
+
+    /// <summary>The index at which <see cref="Defragmenter"/> continues.</summary>
+    public int NextToMove { get; set; }
+
     /// <summary>Small for a small table, because a node may have thousands, each with a segment that is partly filled.</summary>
     private int NextSegmentBytes => (int)Math.Clamp(Math.Max(_live + _garbage, Slack * 4) / 32, 256, SegmentBytes);
 
@@ -111,6 +117,9 @@ internal sealed class ItemHeap(PageSpace? space)
         var record = Get(at.Segment).Data.Span[at.Offset..];
         return (uint)(record[0] + record[Math.Min(64, record.Length - 1)] + record[Math.Min(128, record.Length - 1)]);
     }
+
+    /// <param name="index">Below <see cref="Segments"/>.</param>
+    public RecordTree? TreeAt(int index) => Get(index + 1).Large as RecordTree;
 
     public long DeadlineAt(ItemAddress at) => HeaderAt(at).Deadline;
 

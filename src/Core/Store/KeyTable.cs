@@ -43,6 +43,8 @@ internal sealed partial class KeyTable
     public long Size =>
         Count == 0 ? 0 : ItemBytes + _heap.TableBytes + Math.Max(0, _indexBytes - ((long)Item.IndexBytes * Count));
 
+    public ItemHeap Heap => _heap;
+
     public long Garbage => _heap.Garbage;
 
     public void Tolerate(GarbageTolerance tolerance) => _heap.Tolerance = tolerance;

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Failover.Core.Store.Pages;
+using Failover.Core.Store.Trees;
 
 namespace Failover.Core.Store;
 
@@ -18,6 +19,7 @@ internal sealed class ReplicatedMap
 
     private readonly StoredMap _entries;
     private readonly PageOwner? _owner;
+    private readonly Defragmenter? _defragmenter;
     private Keyspace? _keys;
 
     /// <summary>Not every map reaches a replica: a transfer or a replay can end at any point.</summary>
@@ -43,6 +45,7 @@ internal sealed class ReplicatedMap
     {
         _entries = new StoredMap(pool is null ? null : new PageSpace(pool));
         _owner = pool is null ? null : new PageOwner(_entries);
+        _defragmenter = _entries.Pages is { } space ? new Defragmenter(space) : null;
     }
 
     public int Count => _entries.Count;
@@ -86,6 +89,9 @@ internal sealed class ReplicatedMap
 
     /// <summary>Frees the pages that no snapshot needs. The map must not be used afterwards.</summary>
     public void Free() => _owner?.Free();
+
+    /// <inheritdoc cref="Defragmenter.Step"/>
+    public void Defragment(long extraBytes) => _defragmenter?.Step(_entries, extraBytes);
 
     /// <summary>Adds one part of another replica's map.</summary>
     public void Load(ImmutableArray<KeyValuePair<Bytes, StoredValue>> entries)
@@ -131,6 +137,8 @@ internal sealed class ReplicatedMap
             else
                 Apply(effect, version);
         }
+
+        Defragment(extraBytes: 0);
     }
 
     /// <summary>The most common effect. Reporting the log's copy of the item saves reading it back from the map.</summary>
@@ -179,7 +187,10 @@ internal sealed class ReplicatedMap
             && _entries.ItemOf(effect.Key).Value is { Tree: not null } large
         )
             changes.Editing(large);
+        var allocated = _entries.Pages?.AllocatedBytes ?? 0;
         var item = effect.ApplyTo(_entries, version);
+        if (effect.Kind == EffectKind.Edit && item.Value.Tree is { } edited)
+            _defragmenter?.OnEdited(edited, allocated);
         if (item.Exists)
             _entries.Watches?.Written(effect.Key);
         if (effect.ChangesKey && !ReservedKeys.IsStaging(effect.Key.Span))

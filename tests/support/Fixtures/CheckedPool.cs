@@ -22,6 +22,13 @@ internal sealed class CheckedPool : PagePool
 
     public long Rented { get; private set; }
 
+    /// <summary>Makes the maps move all of their leaves, again and again.</summary>
+    public bool MovesPages { get; set; }
+
+    public override bool IsFragmented => MovesPages;
+
+    public override bool ShouldMove(ArraySegment<byte> page) => true;
+
     public override ArraySegment<byte> Rent(int length)
     {
         if (!Holds(length))

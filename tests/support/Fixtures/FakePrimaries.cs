@@ -24,7 +24,7 @@ internal sealed class FakePrimaries(int count, RedisLimits limits, PubSub pubSub
 
         public Partition(PubSub pubSub) => (_pubSub, Map.Changes) = (pubSub, this);
 
-        public ReplicatedMap Map { get; } = new(new Core.Tests.CheckedPool());
+        public ReplicatedMap Map { get; } = new(new Core.Tests.CheckedPool { MovesPages = true });
         public WaitQueues Waiting { get; } = new(() => Instant.Zero);
         public SlowLog SlowLog { get; } = new();
 

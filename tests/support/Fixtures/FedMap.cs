@@ -6,7 +6,7 @@ namespace Failover.Fixtures;
 /// <summary>A partition's map that reports to a feed as a replica does. Locking the feed stands in for the event loop.</summary>
 internal sealed class FedMap
 {
-    private readonly ReplicatedMap _map = new(new Core.Tests.CheckedPool());
+    private readonly ReplicatedMap _map = new(new Core.Tests.CheckedPool { MovesPages = true });
     private readonly PartitionFeed _sink;
 
     public FedMap(ChangeFeed feed, int partition = 0)

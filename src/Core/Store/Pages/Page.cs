@@ -10,8 +10,11 @@ internal readonly record struct Page(byte[] Array, int Offset, int Length, long 
 
     /// <summary>Its content is undefined.</summary>
     /// <param name="space">Null for a value outside of a replica's map.</param>
-    public static Page Allocate(PageSpace? space, int length) =>
-        space is not null && PagePool.Holds(length) && space.Pool.Rent(length) is { Array: { } array } rented
+    public static Page Allocate(PageSpace? space, int length)
+    {
+        space?.AllocatedBytes += length;
+        return space is not null && PagePool.Holds(length) && space.Pool.Rent(length) is { Array: { } array } rented
             ? new(array, rented.Offset, length, space.Generation)
             : new(GC.AllocateUninitializedArray<byte>(length), 0, length, -space?.Generation ?? 0);
+    }
 }

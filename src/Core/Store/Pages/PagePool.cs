@@ -14,6 +14,9 @@ internal abstract class PagePool
 
     public PinRegistry Pins { get; } = new();
 
+    /// <summary>Whether so much memory is free between pages in use that the maps should move their pages together.</summary>
+    public abstract bool IsFragmented { get; }
+
     public static bool Holds(int length) =>
         length is > 0 and <= MaxVariableBytes || (length <= MaxPageBytes && BitOperations.IsPow2(length));
 
@@ -29,6 +32,9 @@ internal abstract class PagePool
 
     /// <param name="page">Its length may have changed within its class.</param>
     public abstract void Return(ArraySegment<byte> page);
+
+    /// <summary>Whether replacing a page by a new one would help to free the memory around it.</summary>
+    public abstract bool ShouldMove(ArraySegment<byte> page);
 
     /// <summary>Runs an action that returns many pages, away from the replica's thread if there is another one.</summary>
     public abstract void Defer(Action free);

@@ -11,6 +11,9 @@ internal sealed class PageSpace(PagePool pool) : PinChain
     /// <summary>The generation of new pages.</summary>
     public long Generation { get; private set; } = 1;
 
+    /// <summary>The size of all pages that the map's owner has ever allocated.</summary>
+    public long AllocatedBytes { get; set; }
+
     /// <summary>Guards the pins of the map and of its trees.</summary>
     public Lock Gate { get; } = new();
 

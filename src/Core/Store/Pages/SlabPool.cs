@@ -28,12 +28,20 @@ internal sealed class SlabPool(ISlabSource source) : PagePool
     private const int RunBytes = MaxPageBytes;
     private const int RunsPerSlab = 64;
 
+    /// <summary>About one open run for each size class that trees use.</summary>
+    private const long ToleratedGapBytes = 4 << 20;
+
     private readonly Lock _lock = new();
     private readonly List<Slab> _slabs = [];
     private readonly Dictionary<byte[], Slab> _slabOf = [];
 
     /// <summary>For each size class, a list of the runs that have a free page.</summary>
     private readonly Run?[] _open = new Run?[(MaxPageBytes / Alignment) + 1];
+
+    private long _usedBytes;
+
+    /// <summary>The size of the free pages in runs that are in use. Only their own size class can have them.</summary>
+    private long _gapBytes;
 
     private sealed class Slab(byte[] bytes)
     {
@@ -66,6 +74,7 @@ internal sealed class SlabPool(ISlabSource source) : PagePool
         public int Returned { get; set; }
         public Run? Previous { get; set; }
         public Run? Next { get; set; }
+        public int Pages => RunBytes / Capacity;
         public bool IsFull => Returned < 0 && Touched + Capacity > RunBytes;
     }
 
@@ -74,6 +83,10 @@ internal sealed class SlabPool(ISlabSource source) : PagePool
 
     /// <summary>The size of the runs without pages.</summary>
     public long FreeBytes => Sum(slab => slab.Free);
+
+    /// <remarks>Moving all pages that <see cref="ShouldMove"/> names leaves fewer gaps than this.</remarks>
+    public override bool IsFragmented =>
+        Volatile.Read(ref _gapBytes) > ToleratedGapBytes + (Volatile.Read(ref _usedBytes) / 8);
 
     public override ArraySegment<byte> Rent(int length)
     {
@@ -87,6 +100,7 @@ internal sealed class SlabPool(ISlabSource source) : PagePool
             else
                 (offset, run.Touched) = (run.Start + run.Touched, run.Touched + capacity);
             run.Used++;
+            (_usedBytes, _gapBytes) = (_usedBytes + capacity, _gapBytes - capacity);
             if (run.IsFull)
                 Unlink(run);
             return new(run.Bytes, offset, length);
@@ -104,11 +118,21 @@ internal sealed class SlabPool(ISlabSource source) : PagePool
                 Link(run);
             BinaryPrimitives.WriteInt32LittleEndian(run.Bytes.AsSpan(page.Offset), run.Returned);
             run.Returned = page.Offset;
+            (_usedBytes, _gapBytes) = (_usedBytes - run.Capacity, _gapBytes + run.Capacity);
             if (--run.Used > 0)
                 return;
+            _gapBytes -= run.Pages * run.Capacity;
             Unlink(run);
             slab.Free |= 1UL << index;
         }
+    }
+
+    /// <remarks>New pages fill the first open run, so its own pages stay.</remarks>
+    public override bool ShouldMove(ArraySegment<byte> page)
+    {
+        lock (_lock)
+            return _slabOf[page.Array!].Runs[page.Offset / RunBytes] is { Previous: not null } run
+                && run.Used * 10 < run.Pages * 9;
     }
 
     public override void Defer(Action free) => source.Defer(free);
@@ -169,6 +193,7 @@ internal sealed class SlabPool(ISlabSource source) : PagePool
         var others = ~(1UL << index);
         (slab.Free, slab.Idle, slab.Discarded) = (slab.Free & others, slab.Idle & others, slab.Discarded & others);
         (run.Capacity, run.Touched, run.Returned) = (capacity, 0, -1);
+        _gapBytes += run.Pages * capacity;
         Link(run);
         return run;
     }

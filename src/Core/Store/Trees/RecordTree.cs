@@ -129,6 +129,25 @@ internal sealed class RecordTree(in TreeNode root, bool isText)
         Pin?.ThrowIfDisposed();
     }
 
+    /// <summary>The node in new pages.</summary>
+    public static TreeNode Copy(in TreeNode node, PageSpace space)
+    {
+        if (!node.IsLeaf)
+        {
+            var branch = node.CopyBranch(space.Generation);
+            foreach (ref var child in branch.Children)
+                child = Copy(child, space);
+            return branch;
+        }
+
+        var source = node.Leaf;
+        var page = Page.Allocate(space, source.Length);
+        source.Span.CopyTo(page.Span);
+        return node.IsCompressed
+            ? new(page, node.Count, node.Prefix, node.Bytes)
+            : new(page, node.Count, node.Prefix) { Marks = node.Marks };
+    }
+
     private static int LastNotAbove(ReadOnlySpan<TreeNode> children, int low, ReadOnlySpan<byte> key, ulong prefix)
     {
         for (var high = children.Length - 1; low < high; )
@@ -148,24 +167,6 @@ internal sealed class RecordTree(in TreeNode root, bool isText)
         while (!node.IsLeaf)
             node = node.Children[0];
         return Leaves.First(node.Start.Span);
-    }
-
-    private static TreeNode Copy(in TreeNode node, PageSpace space)
-    {
-        if (!node.IsLeaf)
-        {
-            var branch = node.CopyBranch(space.Generation);
-            foreach (ref var child in branch.Children)
-                child = Copy(child, space);
-            return branch;
-        }
-
-        var source = node.Leaf;
-        var page = Page.Allocate(space, source.Length);
-        source.Span.CopyTo(page.Span);
-        return node.IsCompressed
-            ? new(page, node.Count, node.Prefix, node.Bytes)
-            : new(page, node.Count, node.Prefix) { Marks = node.Marks };
     }
 
     private byte[] Expand(in TreeNode leaf)

@@ -16,6 +16,9 @@ internal sealed class TreePages(PageSpace space) : PinChain
     /// <summary>The generation of the newest version. It is 0 during an edit, so that a failure cannot free a page twice.</summary>
     public long Current { get; set; }
 
+    /// <summary>The index of the record at which <see cref="Defragmenter"/> continues.</summary>
+    public int NextToMove { get; set; }
+
     public bool IsShared => Volatile.Read(ref _keys) > 1;
 
     public void AddKey() => Interlocked.Increment(ref _keys);

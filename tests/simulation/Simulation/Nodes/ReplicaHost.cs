@@ -54,7 +54,7 @@ internal sealed class ReplicaHost : IReplicaHost
                 // Then the log is also cut by size, and while the replica is idle.
                 RetainedBytes = world.Scenario.RetainedEntries == 16 ? 400 : 64 << 20,
                 Memory = _pressure.OpenAccount(),
-                Pages = new Failover.Core.Tests.CheckedPool(),
+                Pages = new Failover.Core.Tests.CheckedPool { MovesPages = world.Scenario.Seed % 3 == 0 },
                 BatchEntries = world.Scenario.BatchEntries,
                 BatchBytes = world.Scenario.BatchEntries == 3 ? 200 : 1 << 20,
                 // Then transactions and updates of several keys travel in parts, and all others pass between them.

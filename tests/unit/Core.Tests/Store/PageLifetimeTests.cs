@@ -23,6 +23,7 @@ public sealed class PageLifetimeTests
     [InlineData(4, 300)]
     public void Every_type_agrees_with_a_plain_model_and_no_page_leaks(int seed, int keyCount)
     {
+        _pool.MovesPages = seed % 2 == 0;
         var random = new Random(seed);
         var edits = new RandomEdits(random, _keys);
         List<Action> readers = [];

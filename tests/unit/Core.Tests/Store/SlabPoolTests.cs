@@ -1,3 +1,4 @@
+using Failover.Core.Store;
 using Failover.Core.Store.Pages;
 
 namespace Failover.Core.Tests.Store;
@@ -52,6 +53,26 @@ public sealed class SlabPoolTests : ISlabSource
         _pool.Trim();
 
         Assert.Equal((8_000 << 10, 0, 0), (_discarded, _pool.ResidentBytes, _pool.FreeBytes));
+    }
+
+    [Fact]
+    public void The_memory_of_deleted_values_returns_although_others_remain_between_them()
+    {
+        var map = new ReplicatedMap(_pool);
+        var value = new string('1', 3_000);
+        for (var i = 0; i < 10_000; i++)
+            map.Apply(new Command.Put($"{i}", value), i + 1);
+        for (var i = 0; i < 10_000; i++)
+            map.Apply(new Command.Delete($"{(i % 10 == 0 ? -1 : i)}"), i + 10_001);
+
+        Assert.True(_pool.IsFragmented);
+        for (var i = 0; i < 10; i++)
+            map.Defragment(1 << 20);
+        _pool.Trim();
+        _pool.Trim();
+
+        Assert.InRange(_pool.ResidentBytes, 3_000_000, 9_000_000);
+        Assert.Equal(Enumerable.Repeat(value, 1_000), map.Entries.Values.Select(stored => $"{stored.Json}"));
     }
 
     [Fact]
