@@ -54,7 +54,7 @@ public sealed class MemoryTests
         } while (status == HttpStatusCode.Created && ++stored < 100);
 
         Assert.Equal(HttpStatusCode.InsufficientStorage, status);
-        Assert.InRange(stored, 30, 50);
+        Assert.InRange(stored, 60, 78);
         var told = await formation.Run("put", "color", "green");
         Assert.Equal(1, told.ExitCode);
         Assert.Contains("of memory; the limit is", told.Error, StringComparison.Ordinal);

@@ -4,7 +4,7 @@ using Microsoft.Extensions.Caching.Distributed;
 
 namespace Failover.MultiNode;
 
-/// <summary>A cache in a store that has 21 MiB for data.</summary>
+/// <summary>A cache in a store that has 33 MiB for data.</summary>
 public sealed class CacheEvictionSpecs
 {
     private const int Kilobyte = 1 << 10;
@@ -36,8 +36,8 @@ public sealed class CacheEvictionSpecs
         await cache.SetAsync("session", [1], Sliding);
         await cache.SetAsync("split", new byte[2048 * Kilobyte]);
 
-        // 40 MiB in base64.
-        for (var round = 0; round < 80; round++)
+        // 62 MiB in base64.
+        for (var round = 0; round < 125; round++)
         {
             await Task.WhenAll(Enumerable.Range(8 * round, 8).Select(i => cache.SetAsync($"page{i}", page)));
             Assert.Equal([1], await cache.GetAsync("session"));
@@ -45,17 +45,17 @@ public sealed class CacheEvictionSpecs
 
         Assert.Null(await cache.GetAsync("page0"));
         Assert.Null(await cache.GetAsync("split"));
-        Assert.Equal(page, await cache.GetAsync("page639"));
+        Assert.Equal(page, await cache.GetAsync("page999"));
         Assert.NotNull(await map.GetAsync<object>("shop:order"));
         await (await new MapLocks(map).AcquireAsync("orders")).DisposeAsync();
 
-        // Other data takes 19 MiB, although nothing writes to the cache any more.
+        // Other data takes 30 MiB, although nothing writes to the cache any more.
         var order = new string('x', 64 * Kilobyte);
-        for (var round = 0; round < 38; round++)
+        for (var round = 0; round < 60; round++)
             await Task.WhenAll(Enumerable.Range(8 * round, 8).Select(i => map.PutAsync($"shop:order{i}", order)));
 
-        await cache.SetAsync("session", new byte[4096 * Kilobyte], Sliding);
+        await cache.SetAsync("session", new byte[6400 * Kilobyte], Sliding);
         Assert.Null(await cache.GetAsync("session"));
-        Assert.Equal(305, await map.ListKeysAsync("shop:order").CountAsync());
+        Assert.Equal(481, await map.ListKeysAsync("shop:order").CountAsync());
     }
 }
