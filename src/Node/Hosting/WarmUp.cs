@@ -109,7 +109,7 @@ internal sealed class WarmUp
         );
         for (var dead = 0; dead < nodes.Length; dead++)
             sentinel.Step(new(default, dead, [nodes[dead].Node], [.. nodes[dead..]]), hasMajority: true, TimeSpan.Zero);
-        subscribers.Deliver([], []);
+        subscribers.Deliver("", "");
 
         static NodeInfo Node(string name) =>
             new(new(name), WarmUpPeer.Run, ["data"], "", "", "", 0, "") { Redis = "redis://127.0.0.1:1" };

@@ -1,6 +1,6 @@
 using System.Buffers;
-using System.Buffers.Binary;
 using Akka.Actor;
+using Failover.Core.Membership;
 using Failover.Node.Routing;
 using Failover.Redis.Protocol;
 using Failover.Redis.Server;
@@ -10,11 +10,13 @@ namespace Failover.Node.Redis;
 /// <summary>Receives pub/sub messages published on other nodes, and replies to their queries about local subscribers.</summary>
 /// <remarks>
 /// Messages and queries are both byte arrays. A query is a RESP request: read as a message, its first bytes would give a channel length
-/// larger than any message.
+/// larger than any message. A batch of messages begins with a negative one.
 /// </remarks>
 internal sealed class PeerMessages : ReceiveActor, IWithTimers
 {
     public const string Name = "redis-news";
+
+    private const int MaxBatchBytes = 64 << 10;
 
     private static readonly TimeSpan Timeout = TimeSpan.FromMilliseconds(500);
 
@@ -23,17 +25,14 @@ internal sealed class PeerMessages : ReceiveActor, IWithTimers
     public PeerMessages(PubSub pubSub)
     {
         Receive<Refresh>(_ => pubSub.Peers.Refresh());
+        Receive<byte[]>(message => Deliver(message), message => MessageOutbox.Unpack(message) is not null);
         Receive<byte[]>(
-            message =>
+            batch =>
             {
-                var channel = BinaryPrimitives.ReadInt32LittleEndian(message);
-                pubSub.Deliver(message[4..(4 + channel)], message[(4 + channel)..]);
+                for (var reader = new PackedReader(batch.AsMemory(BatchMark.Length)); !reader.IsAtEnd; )
+                    Deliver(reader.ReadText().Memory);
             },
-            message =>
-                message.Length >= 4
-                && BinaryPrimitives.ReadInt32LittleEndian(message) is var channel
-                && channel >= 0
-                && channel <= message.Length - 4
+            message => message.StartsWith(BatchMark)
         );
         Receive<byte[]>(
             question =>
@@ -46,15 +45,33 @@ internal sealed class PeerMessages : ReceiveActor, IWithTimers
             },
             message => message is [(byte)'*', ..]
         );
+
+        void Deliver(ReadOnlyMemory<byte> message)
+        {
+            if (MessageOutbox.Unpack(message) is var (channel, text))
+                pubSub.Deliver(channel, text);
+        }
     }
 
     /// <summary>Akka.NET sets it before the actor starts.</summary>
     public ITimerScheduler Timers { get; set; } = null!;
 
+    private static ReadOnlySpan<byte> BatchMark => [0xFF, 0xFF, 0xFF, 0xFF];
+
     /// <summary>Connects this node's subscriptions to those of the others.</summary>
     public static Props Connect(NodeContext context, PubSub pubSub)
     {
-        pubSub.TellOthers = (channel, text) => Tell(Others(), Pack(channel, text));
+        pubSub.Outbox.Send = messages =>
+        {
+            var nodes = Others().ToArray();
+            // Release 0.4.0 does not know batches.
+            foreach (
+                var message in context.StateCache.State?.Level >= ProtocolLevel.SafeDefaults
+                    ? InBatches(messages)
+                    : messages
+            )
+                Tell(nodes, message);
+        };
         pubSub.KeyspaceEvents.Forward = (partition, words) =>
         {
             var view = context.StateCache.State?.ViewOf(new PartitionId(partition));
@@ -86,13 +103,26 @@ internal sealed class PeerMessages : ReceiveActor, IWithTimers
     protected override void PreStart() =>
         Timers.StartPeriodicTimer(nameof(Refresh), new Refresh(), PeerSubscriptions.RefreshEvery);
 
-    private static byte[] Pack(byte[] channel, byte[] text)
+    /// <summary>A large message travels alone.</summary>
+    private static IEnumerable<byte[]> InBatches(List<byte[]> messages)
     {
-        var message = new byte[4 + channel.Length + text.Length];
-        BinaryPrimitives.WriteInt32LittleEndian(message, channel.Length);
-        channel.CopyTo(message, 4);
-        text.CopyTo(message, 4 + channel.Length);
-        return message;
+        var batch = new PackedBuffer();
+        foreach (var message in messages)
+        {
+            if (batch.Length > 0 && batch.Length + message.Length > MaxBatchBytes)
+            {
+                yield return [.. BatchMark, .. batch.Written.Span];
+                batch.Length = 0;
+            }
+
+            if (message.Length > MaxBatchBytes)
+                yield return message;
+            else
+                batch.Write(new Bytes(message));
+        }
+
+        if (batch.Length > 0)
+            yield return [.. BatchMark, .. batch.Written.Span];
     }
 
     private static async Task<byte[][]?> Ask(IActorRef node, byte[] question)

@@ -1,4 +1,3 @@
-using System.Text;
 using Failover.Redis.Server;
 
 namespace Failover.Node.Redis;
@@ -21,7 +20,7 @@ internal sealed class SentinelPublisher(INodeService node, string service, PubSu
             if (events is [] || node.Sites?.Describe().Following is not null)
                 return;
             foreach (var (channel, message) in events)
-                pubSub.Deliver(Encoding.UTF8.GetBytes(channel), Encoding.UTF8.GetBytes(message));
+                pubSub.Deliver(channel, message);
         }
     }
 }

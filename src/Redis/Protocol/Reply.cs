@@ -84,6 +84,19 @@ internal sealed class Reply
     /// <summary>An out-of-band message.</summary>
     public static Reply Push(params IReadOnlyCollection<Reply> items) => new('>', items: items);
 
+    /// <summary>A <see cref="Push"/> of bulk strings, encoded for RESP2. RESP3 differs only in the first byte.</summary>
+    public static ReadOnlyMemory<byte> PushOf(params ReadOnlySpan<Bytes> items)
+    {
+        var size = MaxFraming;
+        foreach (var item in items)
+            size += MaxFraming + item.Length;
+        var encoded = GC.AllocateUninitializedArray<byte>(size);
+        var length = AggregateHeader(encoded, '>', items.Length, isResp3: false);
+        foreach (var item in items)
+            length += WriteBulk(encoded.AsSpan(length), item.Span);
+        return encoded.AsMemory(0, length);
+    }
+
     /// <summary>Several replies to one request.</summary>
     public static Reply Several(IReadOnlyCollection<Reply> items) => new('\0', items: items);
 

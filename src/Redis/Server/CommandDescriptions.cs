@@ -26,6 +26,16 @@ internal static class CommandDescriptions
         CommandSpec? Find(Bytes name) => CommandTable.Find(name) ?? (isCluster ? ClusterCommands.Find(name) : null);
     }
 
+    /// <returns>0 if even its shortest request may touch several keys. <c>SORT</c> finds further ones by patterns.</returns>
+    public static int MaxWordsWithOneKey(CommandSpec spec) =>
+        FixedKeysOf(spec) switch
+        {
+            _ when CountAt(spec) > 0 || spec.Name is "SORT" or "SORT_RO" => 0,
+            (> 0 and var first, var last, _) when first == last => int.MaxValue,
+            (1, -1, var step) => 1 + step,
+            _ => 0,
+        };
+
     /// <summary>No command has a module or an ACL category.</summary>
     private static Reply List(CommandSpec[] all, Bytes[] options)
     {

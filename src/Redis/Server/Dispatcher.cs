@@ -152,6 +152,9 @@ internal sealed class Dispatcher(RedisServer server, RedisClient client, Pipelin
                 return Reply.Ok;
             case "SUBSCRIBE" or "PSUBSCRIBE" or "UNSUBSCRIBE" or "PUNSUBSCRIBE":
                 return Subscribe(Copy(request));
+            case "PUBLISH":
+                pipeline.AddMessage(request[1], request[2]);
+                return null;
             case "PING" when request.Length == 1 && _subscribing is null && !client.IsSubscribed:
                 return ServerCommands.Ping([]);
             default:
@@ -179,11 +182,7 @@ internal sealed class Dispatcher(RedisServer server, RedisClient client, Pipelin
 
         var start = pipeline.Units.Length;
         Header(UnitKind.Command).WriteTo(pipeline.Units, request);
-        var access =
-            !spec.Has(Traits.Writes | Traits.RunsScript) ? Access.Read
-            : request is [_, _, { Length: <= 16 * 1024 }] && spec.Name == "SET" ? Access.BlindWrite
-            : Access.Write;
-        pipeline.AddUnit(start, partition, access);
+        pipeline.AddUnit(start, partition, Overlap.Of(spec, request.Length, server.Formation.Partitions));
         return null;
     }
 
@@ -234,7 +233,7 @@ internal sealed class Dispatcher(RedisServer server, RedisClient client, Pipelin
             return CommitAndFinishHere();
         var start = pipeline.Units.Length;
         _transaction.WriteTo(pipeline.Units, Header(UnitKind.Transaction));
-        pipeline.AddUnit(start, _transaction.Partition ?? 0, _transaction.Writes ? Access.Write : Access.Read);
+        pipeline.AddUnit(start, _transaction.Partition ?? 0, Overlap.Wide(_transaction.Writes));
         return null;
     }
 

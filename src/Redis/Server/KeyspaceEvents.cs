@@ -54,7 +54,7 @@ internal sealed class KeyspaceEvents(PubSub pubSub)
                 if (isPrimary || (progress.IsLocal && sequence > progress.FromPrimary))
                 {
                     progress.FromLog = sequence;
-                    pubSub.Deliver(channel, message);
+                    pubSub.Deliver(new(channel), new(message));
                 }
             }
 
@@ -81,7 +81,7 @@ internal sealed class KeyspaceEvents(PubSub pubSub)
             if (pubSub.IsCluster || progress.IsLocal || sequence <= progress.FromLog)
                 return;
             progress.FromPrimary = sequence;
-            pubSub.Deliver(words[3], words[4]);
+            pubSub.Deliver(new(words[3]), new(words[4]));
         }
     }
 

@@ -5,19 +5,6 @@ using Failover.Redis.Statistics;
 
 namespace Failover.Redis.Server;
 
-/// <summary>How a unit may overlap with its neighbours in other partitions.</summary>
-internal enum Access : byte
-{
-    /// <summary>Overlaps with other reads.</summary>
-    Read,
-
-    /// <summary>A plain <c>SET</c>, which overlaps with others.</summary>
-    BlindWrite,
-
-    /// <summary>Overlaps with nothing.</summary>
-    Write,
-}
-
 /// <summary>One connection's unanswered requests. Consecutive units travel to their primary together, and replies leave in order.</summary>
 /// <remarks>Used on the event loop only. It is filled while idle, then drained in rounds.</remarks>
 /// <param name="wake">Called when a round has ended.</param>
@@ -27,6 +14,12 @@ internal sealed class Pipeline(RedisServer server, RedisClient client, Action wa
     public const int MaxFanOut = 16;
     private const int MaxBytes = 64 * 1024;
     private const int MaxSlots = 1024;
+
+    /// <summary>The size of the replies that may wait for those of an earlier partition.</summary>
+    private const int MaxBacklogBytes = 256 * 1024;
+
+    /// <summary>How many messages and subscribers one call may serve, so that other clients get their turn.</summary>
+    private const int MaxDeliveries = 8192;
 
     private readonly List<Slot> _slots = [];
     private int _head;
@@ -41,7 +34,7 @@ internal sealed class Pipeline(RedisServer server, RedisClient client, Action wa
         public int Start,
             End;
         public int Partition;
-        public Access Access;
+        public Overlap Overlap;
         public bool IsAnswered;
         public Reply? Local;
         public CommandUnitReply Remote;
@@ -55,6 +48,9 @@ internal sealed class Pipeline(RedisServer server, RedisClient client, Action wa
 
         /// <summary>The task changes nothing that parsing depends on.</summary>
         public bool IsTransparent;
+
+        /// <summary>Instead of a unit, it has a channel and a message, which are published after all earlier slots.</summary>
+        public bool IsMessage;
     }
 
     /// <summary>Write a unit here, then call <see cref="AddUnit"/>.</summary>
@@ -75,16 +71,31 @@ internal sealed class Pipeline(RedisServer server, RedisClient client, Action wa
 
     private Span<Slot> Slots => CollectionsMarshal.AsSpan(_slots);
 
-    public void AddUnit(int start, int partition, Access access) =>
+    public void AddUnit(int start, int partition, Overlap overlap) =>
         _slots.Add(
             new Slot
             {
                 Start = start,
                 End = Units.Length,
                 Partition = partition,
-                Access = access,
+                Overlap = overlap,
             }
         );
+
+    public void AddMessage(Bytes channel, Bytes message)
+    {
+        var start = Units.Length;
+        Units.Write(channel);
+        Units.Write(message);
+        _slots.Add(
+            new Slot
+            {
+                Start = start,
+                End = Units.Length,
+                IsMessage = true,
+            }
+        );
+    }
 
     public void Add(Reply reply) => _slots.Add(new Slot { Local = reply, IsAnswered = true });
 
@@ -94,12 +105,16 @@ internal sealed class Pipeline(RedisServer server, RedisClient client, Action wa
     /// <summary>Counts the last slot's reply as that of this call.</summary>
     public void Track(Call call) => Slots[^1].Call = call;
 
-    /// <summary>Writes the replies that are next in order.</summary>
+    /// <summary>Publishes the messages and writes the replies that are next in order.</summary>
     public void Drain(PackedBuffer output, bool isResp3)
     {
-        for (; _head < _slots.Count && Slots[_head] is { IsAnswered: true, Remote.Status: UnitStatus.Done }; _head++)
+        for (var deliveries = 0; _head < _slots.Count; _head++)
         {
             ref var slot = ref Slots[_head];
+            if (slot.IsMessage && deliveries < MaxDeliveries && server.PubSub.Outbox.Room.IsCompleted)
+                deliveries += 1 + Publish(ref slot);
+            if (slot is not { IsAnswered: true, Remote.Status: UnitStatus.Done })
+                break;
             var start = output.Length;
             if (slot.Local is { } local)
             {
@@ -132,6 +147,8 @@ internal sealed class Pipeline(RedisServer server, RedisClient client, Action wa
         var (head, first) = (_head, Slots[_head]);
         if (first.Task is { } task)
             RunTask(head, task);
+        else if (first.IsMessage)
+            AwaitRoom(server.PubSub.Outbox.Room);
         else if (first.IsAnswered)
             RunAlone(head, UnitRouter.PartitionIn(first.Remote));
         // Before the node has joined, each unit is a request. Concurrent ones could overtake each other.
@@ -141,23 +158,40 @@ internal sealed class Pipeline(RedisServer server, RedisClient client, Action wa
             SendRound(first);
     }
 
+    /// <returns>The number of subscribers.</returns>
+    private int Publish(ref Slot slot)
+    {
+        var reader = new PackedReader(Units.Written[slot.Start..slot.End]);
+        var count = server.PubSub.Publish(reader.ReadText(), reader.ReadText());
+        (slot.Local, slot.IsAnswered) = (Reply.Integer(count), true);
+        return count;
+    }
+
+    private void AwaitRoom(Task room)
+    {
+        if (room.IsCompleted)
+            return;
+        _inFlight++;
+        room.ContinueWith(_ => server.Loop.Post(Completed), TaskScheduler.Default);
+    }
+
+    /// <summary>Units of the first one's partition travel in one request, which keeps their order, so they need not overlap.</summary>
     private void SendRound(in Slot first)
     {
-        var (end, isUniform, fansOut, hasBacklog) = (_head, _mayFanOut && first.Access != Access.Write, false, false);
-        for (; end < _slots.Count && Slots[end].Task is null; end++)
+        var (end, run, overlaps, fansOut, backlog) = (_head, new OverlapRun(first.Overlap), _mayFanOut, false, 0L);
+        for (; end < _slots.Count && Slots[end] is { Task: null, IsMessage: false }; end++)
         {
             ref var slot = ref Slots[end];
             if (slot.Local is not null)
                 continue;
-            isUniform &= slot.Access == first.Access;
-            hasBacklog |= slot.IsAnswered;
-            if (!isUniform && (fansOut || slot.Partition != first.Partition))
+            overlaps = overlaps && run.TryAdd(slot.Overlap);
+            backlog += slot.Remote.Body.Length;
+            if (!overlaps && (fansOut || slot.Partition != first.Partition))
                 break;
             fansOut |= slot.Partition != first.Partition;
         }
 
-        // Replies that wait for the head's partition must not pile up.
-        if (!fansOut || hasBacklog)
+        if (!fansOut || backlog > MaxBacklogBytes)
         {
             Submit(first.Partition, end);
             return;
@@ -182,7 +216,7 @@ internal sealed class Pipeline(RedisServer server, RedisClient client, Action wa
             if (slot.IsAnswered || slot.Partition != partition)
                 continue;
             payload.Add(units[slot.Start..slot.End]);
-            isReadOnly &= slot.Access == Access.Read;
+            isReadOnly &= !slot.Overlap.Writes;
         }
 
         if (isReadOnly && server.Formation.TryRead(partition, new Bytes(payload.Written)) is { } replies)
@@ -224,7 +258,7 @@ internal sealed class Pipeline(RedisServer server, RedisClient client, Action wa
                 continue;
             slot.Remote = failure is null
                 ? CommandUnitReply.Take(ref replies)
-                : CommandUnitReply.Of(Reply.Error(failure.Error(slot.Access != Access.Read)));
+                : CommandUnitReply.Of(Reply.Error(failure.Error(slot.Overlap.Writes)));
             (slot.IsAnswered, last, hasMessages) = (true, i, hasMessages || slot.Remote.Words.Length > 0);
         }
 
@@ -239,12 +273,7 @@ internal sealed class Pipeline(RedisServer server, RedisClient client, Action wa
         {
             await server.Router.Joined();
             var unit = client.CallerFor(server.Formation).Before(encoded);
-            var reply = await server.Router.Run(
-                unit,
-                partition,
-                slot.Access != Access.Read,
-                client.Presence.OfPipeline
-            );
+            var reply = await server.Router.Run(unit, partition, slot.Overlap.Writes, client.Presence.OfPipeline);
             server.Complete(reply, client);
             return Reply.Encoded(reply.Body);
         });

@@ -6,17 +6,23 @@ internal sealed class PubSub
     /// <summary>Release 0.4.0 takes this question for one about patterns, and replies without any effect.</summary>
     private const string FlushScripts = "FLUSHSCRIPTS";
 
+    private static readonly Bytes Message = "message";
+    private static readonly Bytes PatternMessage = "pmessage";
+
     private readonly Lock _gate = new();
     private readonly Subscriptions<HashSet<RedisClient>> _subscribers = new();
 
-    public PubSub(TimeProvider? time = null) =>
+    public PubSub(TimeProvider? time = null)
+    {
         (Peers, KeyspaceEvents) = (new(() => Others(), time ?? TimeProvider.System), new(this));
+        // A node replies to a question after the messages before it, and this one asks about no channel.
+        Outbox = new(() => Task.WhenAll(Others().Select(ask => ask(["NUMSUB"u8.ToArray()]))));
+    }
 
     /// <summary>Another node has executed <c>SCRIPT FLUSH</c>.</summary>
     public event Action? ScriptsFlushed;
 
-    /// <summary>Forwards a message to the other nodes. It may be lost with their connection, as in Redis Cluster.</summary>
-    public Action<byte[], byte[]>? TellOthers { get; set; }
+    public MessageOutbox Outbox { get; }
 
     /// <summary>Redis Cluster clients ask every master about subscriptions and keyspace events, so each reports only its own.</summary>
     public bool IsCluster { get; init; }
@@ -51,7 +57,7 @@ internal sealed class PubSub
     public void Publish(ReadOnlySpan<Bytes> pairs)
     {
         for (var i = 0; i < pairs.Length; i += 2)
-            Publish(pairs[i].Span.ToArray(), pairs[i + 1].Span.ToArray());
+            Publish(pairs[i], pairs[i + 1]);
     }
 
     /// <summary>This node's part of a reply to <c>PUBSUB</c>: the channels, their subscribers, or the patterns.</summary>
@@ -76,32 +82,27 @@ internal sealed class PubSub
         }
     }
 
-    public int Publish(byte[] channel, byte[] message)
+    public int Publish(Bytes channel, Bytes message)
     {
-        var count = Deliver(channel, message) + Peers.Count(new Bytes(channel));
-        TellOthers?.Invoke(channel, message);
+        var count = Deliver(channel, message) + Peers.Count(channel);
+        Outbox.Add(channel, message);
         return count;
     }
 
     /// <summary>To the subscribers on this node.</summary>
     /// <returns>Their number.</returns>
-    public int Deliver(byte[] channel, byte[] message)
+    public int Deliver(Bytes channel, Bytes message)
     {
         var count = 0;
         lock (_gate)
         {
-            foreach (var (topic, clients) in _subscribers.Matching(new Bytes(channel)))
+            foreach (var (topic, clients) in _subscribers.Matching(channel))
             {
                 var push = topic.IsPattern
-                    ? Reply.Push(
-                        Reply.Bulk("pmessage"),
-                        Reply.Bulk(topic.Name),
-                        Reply.Bulk(channel),
-                        Reply.Bulk(message)
-                    )
-                    : Reply.Push(Reply.Bulk("message"), Reply.Bulk(channel), Reply.Bulk(message));
+                    ? Reply.PushOf(PatternMessage, topic.Name, channel, message)
+                    : Reply.PushOf(Message, channel, message);
                 foreach (var client in clients)
-                    client.Tell(push, channel.Length + message.Length + 100);
+                    client.Tell(push);
                 count += clients.Count;
             }
         }

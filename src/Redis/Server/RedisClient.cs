@@ -12,7 +12,10 @@ internal sealed class RedisClient(Action wake, Func<bool> isEnding)
 {
     public const int MaxMessageBytes = 32 << 20;
 
-    private readonly ConcurrentQueue<(Reply Message, int Size)> _messages = new();
+    /// <summary>The memory that a queued message takes besides its encoding.</summary>
+    private const int MessageOverhead = 64;
+
+    private readonly ConcurrentQueue<ReadOnlyMemory<byte>> _messages = new();
     private long _messageBytes;
 
     public long Id { get; init; }
@@ -82,12 +85,13 @@ internal sealed class RedisClient(Action wake, Func<bool> isEnding)
     public Caller CallerFor(IFormation formation) => formation.AcceptsCallers ? Caller : default;
 
     /// <summary>Any thread may call it.</summary>
-    public void Tell(Reply message, int size)
+    /// <param name="message">See <see cref="Reply.PushOf"/>.</param>
+    public void Tell(ReadOnlyMemory<byte> message)
     {
-        if (IsLagging || Interlocked.Add(ref _messageBytes, size) > MaxMessageBytes)
+        if (IsLagging || Interlocked.Add(ref _messageBytes, message.Length + MessageOverhead) > MaxMessageBytes)
             IsLagging = true;
         else
-            _messages.Enqueue((message, size));
+            _messages.Enqueue(message);
         wake();
     }
 
@@ -101,7 +105,7 @@ internal sealed class RedisClient(Action wake, Func<bool> isEnding)
     public void SkipMessages()
     {
         while (_messages.TryDequeue(out var next))
-            Interlocked.Add(ref _messageBytes, -next.Size);
+            Interlocked.Add(ref _messageBytes, -next.Length - MessageOverhead);
     }
 
     /// <returns>Whether more may be queued.</returns>
@@ -135,8 +139,9 @@ internal sealed class RedisClient(Action wake, Func<bool> isEnding)
     {
         if (Volatile.Read(ref _messageBytes) <= 0 || !_messages.TryDequeue(out var next))
             return false;
-        Interlocked.Add(ref _messageBytes, -next.Size);
-        next.Message.WriteTo(output, isResp3);
+        Interlocked.Add(ref _messageBytes, -next.Length - MessageOverhead);
+        output.Write((byte)(isResp3 ? '>' : '*'));
+        output.Add(next.Span[1..]);
         return true;
     }
 }

@@ -12,6 +12,7 @@ internal sealed class RedisConnection : IClientProtocol, IThreadPoolWorkItem
 {
     private const int MaxReadAhead = 128 * 1024;
     private const int MaxDeferredBytes = 2048;
+    private const int MaxMessageWrites = 16;
 
     /// <summary>Removing more subscriptions would hold up the event loop.</summary>
     private const int MaxInlineTopics = 1000;
@@ -180,7 +181,7 @@ internal sealed class RedisConnection : IClientProtocol, IThreadPoolWorkItem
         if (!_pipeline.IsWaiting && !_isBlocked && !_isClosed)
         {
             if (_pipeline.IsEmpty)
-                mayHaveMore = _client.WriteMessages(_output) | Fill();
+                mayHaveMore = SendMessages() | Fill();
             _pipeline.Drain(_output, _client.UsesResp3);
             if (!_pipeline.IsEmpty)
                 _pipeline.Send();
@@ -202,6 +203,20 @@ internal sealed class RedisConnection : IClientProtocol, IThreadPoolWorkItem
         _link.IsReading = !_hasInputEnded && (_isBlocked || _backlog.Count == 0 || _client.IsAwaitingKeys);
         Account();
         _server.Clients.Enforce();
+    }
+
+    /// <summary>A subscriber that reads must keep up with several publishers, each of which has a turn of its own.</summary>
+    /// <returns>Whether more may be queued.</returns>
+    private bool SendMessages()
+    {
+        for (var writes = 1; _client.WriteMessages(_output); writes++)
+        {
+            Flush();
+            if (_isBlocked || writes == MaxMessageWrites)
+                return true;
+        }
+
+        return false;
     }
 
     private void Finish(bool mayHaveMore)

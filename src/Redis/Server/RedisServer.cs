@@ -101,7 +101,7 @@ internal sealed class RedisServer
                     "TIME" => ServerCommands.Time((_time.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks),
                     "SCRIPT" => await Scripts.Run(ArgumentParser.Wrap(args)),
                     "PUBSUB" => await PubSub.Describe(args),
-                    "PUBLISH" => Reply.Integer(PubSub.Publish(args[0], args[1])),
+                    "PUBLISH" => Reply.Integer(PubSub.Publish(new Bytes(args[0]), new Bytes(args[1]))),
                     "SUBSCRIBE" or "PSUBSCRIBE" or "UNSUBSCRIBE" or "PUNSUBSCRIBE" => await PubSub.Subscribe(
                         [request],
                         client,

@@ -162,6 +162,12 @@ public sealed class QueueTests(StandardFormation standard)
         Assert.All(listeners, listener => Assert.Equal("one", Next(listener)));
         Assert.Equal(":3", client.Ask("EVAL", "return redis.call('publish', 'counted', 'two')", "0"));
 
+        // They travel in batches, except for the large ones.
+        string[] burst = [.. Enumerable.Range(0, 200).Select(i => $"{i}".PadRight(i % 50 == 7 ? 70_000 : 500, 'x'))];
+        await client.SendAsync(burst.Select(text => new[] { "PUBLISH", "counted", text }));
+        Assert.All(burst, _ => Assert.Equal(":3", client.Read()));
+        Assert.All(listeners, listener => Assert.All(["two", .. burst], text => Assert.Equal(text, Next(listener))));
+
         Array.ForEach(listeners, listener => listener.Dispose());
         await Until(() => Task.FromResult(client.Ask("PUBLISH", "counted", "three") == ":0"), "no subscriber is left");
         client.Ask("CONFIG", "SET", "notify-keyspace-events", "");

@@ -1,5 +1,3 @@
-using System.Text;
-
 namespace Failover.Redis.Tests.Server;
 
 /// <summary>Messages arrive between the replies that begin and end their subscription. Elsewhere, a RESP2 client reads them as replies.</summary>
@@ -88,7 +86,7 @@ public sealed class MessageOrderTests : IDisposable
         {
             _server.Client.Send("UNSUBSCRIBE", "a");
             for (var i = 0; i < 1000; i++)
-                _server.Connections.Server.PubSub.Deliver([(byte)'a'], Encoding.ASCII.GetBytes($"{i:000}{text}"));
+                _server.Connections.Server.PubSub.Deliver("a", $"{i:000}{text}");
         });
 
         for (var i = 0; i < 1000; i++)
@@ -102,7 +100,7 @@ public sealed class MessageOrderTests : IDisposable
         var pubSub = _server.Connections.Server.PubSub;
         pubSub.Others = () =>
         {
-            pubSub.Deliver([(byte)'a'], [(byte)'x']);
+            pubSub.Deliver("a", "x");
             return [];
         };
     }
