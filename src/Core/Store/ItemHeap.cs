@@ -111,6 +111,13 @@ internal sealed class ItemHeap(PageSpace? space)
         return record.Slice(HeaderBytes, MemoryMarshal.AsRef<Header>(record).KeyLength);
     }
 
+    /// <summary>The key of <see cref="Borrow"/>.</summary>
+    public Bytes BorrowKey(ItemAddress at)
+    {
+        ref readonly var page = ref Get(at.Segment).Data;
+        return new(new ReadOnlyMemory<byte>(page.Array, page.Offset + at.Offset + HeaderBytes, HeaderAt(at).KeyLength));
+    }
+
     /// <summary>Reads from the first three cache lines of a record.</summary>
     public uint Touch(ItemAddress at)
     {

@@ -1,3 +1,5 @@
+using System.Runtime.InteropServices;
+
 namespace Failover.Core.Store;
 
 /// <summary>Enumeration, paging and the search for expired keys.</summary>
@@ -18,13 +20,19 @@ internal sealed partial class KeyTable
     {
         get
         {
+            var addresses = new List<ItemAddress>();
             foreach (var leaf in LeavesFrom(0))
             {
-                for (var i = 0; i < leaf.Slots.Length; i++)
+                addresses.Clear();
+                foreach (var slot in leaf.Slots)
                 {
-                    if (leaf.Slots[i] is { IsEmpty: false } slot)
-                        yield return slot.At;
+                    if (!slot.IsEmpty)
+                        addresses.Add(slot.At);
                 }
+
+                Touch(CollectionsMarshal.AsSpan(addresses));
+                foreach (var at in addresses)
+                    yield return at;
             }
 
             // A leaf whose page was reused may have looked empty.
@@ -36,6 +44,9 @@ internal sealed partial class KeyTable
 
     /// <inheritdoc cref="ItemHeap.Borrow"/>
     public Item Borrow(ItemAddress at) => _heap.Borrow(at);
+
+    /// <inheritdoc cref="ItemHeap.BorrowKey"/>
+    public Bytes BorrowKey(ItemAddress at) => _heap.BorrowKey(at);
 
     public ReadOnlySpan<byte> KeyAt(ItemAddress at) => _heap.KeyAt(at);
 
@@ -61,8 +72,7 @@ internal sealed partial class KeyTable
             records[i] = leaf.Slots[index].At;
         }
 
-        foreach (var at in records)
-            _touched += at.Segment == 0 ? 0 : _heap.Touch(at);
+        Touch(records);
     }
 
     /// <summary>A page in hash order, which is the same on every replica. Keys with equal hashes share a page.</summary>
@@ -71,7 +81,7 @@ internal sealed partial class KeyTable
     {
         // A small database is returned in one page, regardless of the requested count.
         count = Count <= 32 ? int.MaxValue : count;
-        var order = new List<ulong>();
+        var (order, addresses) = (new List<ulong>(), new List<ItemAddress>());
         foreach (var leaf in LeavesFrom(cursor))
         {
             order.Clear();
@@ -82,6 +92,10 @@ internal sealed partial class KeyTable
             }
 
             order.Sort();
+            addresses.Clear();
+            for (var i = 0; i < order.Count && i < count - page.Count; i++)
+                addresses.Add(leaf.Slots[(int)order[i]].At);
+            Touch(CollectionsMarshal.AsSpan(addresses));
             foreach (var entry in order)
             {
                 var slot = leaf.Slots[(int)entry];
@@ -98,6 +112,12 @@ internal sealed partial class KeyTable
     /// <summary>Collects expired keys, and tightens the bounds that it visits. They hold for every copy that shares the node.</summary>
     /// <param name="budget">Reduced by each leaf and each key.</param>
     public void FindExpired(long now, List<Bytes> keys, ref int budget) => FindExpired(_root, now, keys, ref budget);
+
+    private void Touch(ReadOnlySpan<ItemAddress> records)
+    {
+        foreach (var at in records)
+            _touched += at.Segment == 0 ? 0 : _heap.Touch(at);
+    }
 
     private long FindExpired(IndexNode node, long now, List<Bytes> keys, ref int budget)
     {

@@ -176,12 +176,29 @@ internal sealed class Keyspace
         return false;
     }
 
-    /// <summary>All live items of a database.</summary>
-    public IEnumerable<Item> ItemsIn(int database) =>
-        (Committed.Database(database)?.Items ?? [])
-            .Where(item => !_overlay.ContainsKey(item.Key))
-            .Concat(_overlay.Values.Where(item => ReservedKeys.TableOf(item.Key.Span) == database))
-            .Where(item => IsLive(item));
+    /// <summary>The live keys of a database that pass a filter, which spares reading the other items.</summary>
+    public List<Bytes> NamesIn(int database, Func<Bytes, bool> filter)
+    {
+        List<Bytes> names = [];
+        var table = Committed.Database(database);
+        foreach (var at in table?.Addresses ?? [])
+        {
+            if (
+                filter(table!.BorrowKey(at))
+                && table.ItemAt(at) is var item
+                && !_overlay.ContainsKey(item.Key)
+                && IsLive(item)
+            )
+                names.Add(item.Key);
+        }
+
+        names.AddRange(
+            from item in _overlay.Values
+            where ReservedKeys.TableOf(item.Key.Span) == database && IsLive(item) && filter(item.Key)
+            select item.Key
+        );
+        return names;
+    }
 
     /// <param name="deadline">0: none.</param>
     public void Set(Bytes key, in Value value, long deadline = 0)

@@ -48,14 +48,32 @@ internal static class KeyListingEndpoint
         var keys = new List<string>();
         for (var pages = 0; (uint)partition < partitions && keys.Count <= wanted / 2 && pages < MaxPages; pages++)
         {
+            // The fewer keys match, the more each round trip reads.
+            var count = (int)Math.Min(Databases.MaxPage, (long)(wanted - keys.Count) << Math.Min(2 * pages, 16));
             var page = (
-                await node.ListKeys(new PartitionId(partition), new(0, from, wanted - keys.Count), timeout)
-                    .WaitAsync(cancellation)
+                await node.ListKeys(new PartitionId(partition), new(0, from, count), timeout).WaitAsync(cancellation)
             ).OrProblem();
-            keys.AddRange(page.Keys.Where(key => key.Span.StartsWith(prefix.Span)).Select(key => key.ToString()));
-            (partition, from) = page.Next > 0 ? (partition, page.Next) : (partition + 1, 0);
+            var next = Collect(page, prefix, keys, pages == 0 ? int.MaxValue : wanted);
+            (partition, from) = next > 0 ? (partition, next) : (partition + 1, 0);
         }
 
         return (keys, (uint)partition < partitions ? ((ulong)partition << 32) + from : null);
+    }
+
+    /// <summary>A page is in the order of its keys' hashes, which are the cursors. Keys with equal hashes stay together.</summary>
+    /// <returns>The cursor of the first key that it has left out, or that of the next page.</returns>
+    private static uint Collect(KeyPage page, Bytes prefix, List<string> keys, int wanted)
+    {
+        var previous = default(uint?);
+        foreach (var key in page.Keys.Where(key => key.Span.StartsWith(prefix.Span)))
+        {
+            var hash = Bytes.HashOf(key.Span);
+            if (keys.Count >= wanted && hash > previous)
+                return hash;
+            keys.Add(key.ToString());
+            previous = hash;
+        }
+
+        return page.Next;
     }
 }

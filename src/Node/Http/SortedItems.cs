@@ -1,18 +1,30 @@
 using System.Runtime.InteropServices;
+using Failover.Core.Store.Trees;
 
 namespace Failover.Node.Http;
 
 /// <summary>The unexpired items of several partitions, in key order.</summary>
 /// <remarks>
-/// The index takes 12 bytes for each item. It is in native memory, because a large managed array would cause a full garbage
+/// The index takes 16 bytes for each item. It is in native memory, because a large managed array would cause a full garbage
 /// collection.
 /// </remarks>
 internal sealed unsafe class SortedItems : IDisposable
 {
+    private const int DigitBytes = 3;
+
+    /// <summary>Fewer entries are sorted by comparing their keys, and so are those that many digits have not told apart.</summary>
+    private const int MinRadixEntries = 24;
+    private const int MaxRadixLevels = 32;
+
     private readonly (KeyTable Keys, StoredMap Map)[] _tables;
+    private readonly Comparison<Entry> _byKey;
     private Entry* _index;
 
-    private readonly record struct Entry(int Table, ItemAddress At);
+    /// <param name="Digit">See <see cref="DigitOf"/>.</param>
+    private record struct Entry(int Table, ItemAddress At, uint Digit = 0) : IComparable<Entry>
+    {
+        public readonly int CompareTo(Entry other) => Digit.CompareTo(other.Digit);
+    }
 
     /// <param name="maps">Copies that are no longer modified.</param>
     public SortedItems(StoredMap[] maps)
@@ -23,6 +35,7 @@ internal sealed unsafe class SortedItems : IDisposable
             from keys in Enumerable.Range(0, ReservedKeys.StateTable + 1).Select(map.Database).OfType<KeyTable>()
             select (keys, map),
         ];
+        _byKey = (a, b) => KeyOf(a).SequenceCompareTo(KeyOf(b));
         var capacity = _tables.Sum(table => table.Keys.Count);
         _index = (Entry*)NativeMemory.Alloc((nuint)capacity, (nuint)sizeof(Entry));
         try
@@ -43,7 +56,7 @@ internal sealed unsafe class SortedItems : IDisposable
     {
         get
         {
-            var (table, at) = new Span<Entry>(_index, Count)[index];
+            var (table, at, _) = new Span<Entry>(_index, Count)[index];
             return (_tables[table].Keys.ItemAt(at), _tables[table].Map);
         }
     }
@@ -64,8 +77,38 @@ internal sealed unsafe class SortedItems : IDisposable
                 entries[Count++] = new Entry(number, at);
         }
 
-        entries[..Count].Sort((a, b) => KeyOf(a).SequenceCompareTo(KeyOf(b)));
+        Sort(entries[..Count], offset: 0, level: 0);
     }
+
+    /// <summary>Sorts by one digit of the keys at a time, because a comparison of two keys misses the CPU cache twice.</summary>
+    /// <param name="offset">The keys are equal up to here.</param>
+    private void Sort(Span<Entry> entries, int offset, int level)
+    {
+        if (entries.Length < MinRadixEntries || level == MaxRadixLevels)
+        {
+            entries.Sort(_byKey);
+            return;
+        }
+
+        var common = KeyOf(entries[0])[offset..];
+        for (var i = 1; i < entries.Length && !common.IsEmpty; i++)
+            common = common[..common.CommonPrefixLength(KeyOf(entries[i])[offset..])];
+        offset += common.Length;
+        foreach (ref var entry in entries)
+            entry.Digit = DigitOf(KeyOf(entry)[offset..]);
+        entries.Sort();
+        for (int start = 0, end; start < entries.Length; start = end)
+        {
+            for (end = start + 1; end < entries.Length && entries[end].Digit == entries[start].Digit; )
+                end++;
+            if ((byte)entries[start].Digit > DigitBytes)
+                Sort(entries[start..end], offset + DigitBytes, level + 1);
+        }
+    }
+
+    /// <summary>The first three bytes, padded with zeros, and then the length, capped at four. Digits compare like their keys.</summary>
+    private static uint DigitOf(ReadOnlySpan<byte> rest) =>
+        ((uint)(TreeNode.PrefixOf(rest) >> 32) & ~0xFFu) | (uint)Math.Min(rest.Length, DigitBytes + 1);
 
     private ReadOnlySpan<byte> KeyOf(Entry entry) => _tables[entry.Table].Keys.KeyAt(entry.At);
 }

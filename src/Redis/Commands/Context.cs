@@ -164,9 +164,8 @@ internal abstract class Context(RedisLimits limits)
             ((Keys.Committed.Database(Database)?.Count ?? 0) + Keys.Changed.Count)
                 * (1L + (pattern.Pattern.Length / 32))
         );
-        return Keys.ItemsIn(Database)
-            .Select(item => Databases.PlainName(item.Key))
-            .Where(key => pattern.Matches(key.Span));
+        return Keys.NamesIn(Database, key => pattern.Matches(Databases.PlainName(key).Span))
+            .Select(Databases.PlainName);
     }
 
     public abstract Reply RunScript(Bytes source, ReadOnlySpan<Bytes> keys, ReadOnlySpan<Bytes> args, bool isReadOnly);

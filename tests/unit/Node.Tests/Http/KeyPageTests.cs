@@ -28,6 +28,26 @@ public sealed class KeyPageTests : HttpTests
     }
 
     [Fact]
+    public async Task A_rare_prefix_needs_few_small_pages_however_many_other_keys_there_are()
+    {
+        for (var i = 0; i < 20_000; i++)
+            Service.Put(i % 500 == 0 ? $"rare/{i}" : $"{i}", "1");
+
+        var (found, requests, after) = (new List<string>(), 0, "");
+        do
+        {
+            var page = await Document($"/kv-store/v1/kv?prefix=rare/&limit=4{after}");
+            Assert.InRange(page.GetProperty("keys").GetArrayLength(), 0, 4);
+            found.AddRange(page.GetProperty("keys").EnumerateArray().Select(key => key.GetString()!));
+            after = page.TryGetProperty("next", out var next) ? $"&after={next.GetString()}" : "";
+            requests++;
+        } while (after != "");
+
+        Assert.Equal(Enumerable.Range(0, 40).Select(i => $"rare/{500 * i}").Order(), found.Order());
+        Assert.InRange(requests, 10, 15);
+    }
+
+    [Fact]
     public async Task Without_a_prefix_all_keys_are_listed_by_their_names()
     {
         Assert.Equal("""{"keys":[]}""", await Body("/kv-store/v1/kv"));
