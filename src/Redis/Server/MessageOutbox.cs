@@ -50,7 +50,8 @@ internal sealed class MessageOutbox(Func<Task> confirm)
             _isSending = true;
         }
 
-        ThreadPool.UnsafeQueueUserWorkItem(outbox => outbox.SendAll(), this, preferLocal: false);
+        // A task, because a send that fails while the node stops must not end the process.
+        _ = Task.Run(SendAll);
     }
 
     private void SendAll()
