@@ -177,27 +177,16 @@ internal sealed class Keyspace
     }
 
     /// <summary>The live keys of a database that pass a filter, which spares reading the other items.</summary>
-    public List<Bytes> NamesIn(int database, Func<Bytes, bool> filter)
+    public IEnumerable<Bytes> NamesIn(int database, Func<Bytes, bool> filter)
     {
-        List<Bytes> names = [];
-        var table = Committed.Database(database);
-        foreach (var at in table?.Addresses ?? [])
-        {
-            if (
-                filter(table!.BorrowKey(at))
-                && table.ItemAt(at) is var item
-                && !_overlay.ContainsKey(item.Key)
-                && IsLive(item)
-            )
-                names.Add(item.Key);
-        }
-
-        names.AddRange(
-            from item in _overlay.Values
-            where ReservedKeys.TableOf(item.Key.Span) == database && IsLive(item) && filter(item.Key)
-            select item.Key
-        );
-        return names;
+        var committed = Committed.Database(database) is { } table
+            ? table.Addresses.Where(at => filter(table.BorrowKey(at))).Select(table.ItemAt)
+            : [];
+        return committed
+            .Where(item => !_overlay.ContainsKey(item.Key))
+            .Concat(_overlay.Values.Where(item => ReservedKeys.TableOf(item.Key.Span) == database && filter(item.Key)))
+            .Where(item => IsLive(item))
+            .Select(item => item.Key);
     }
 
     /// <param name="deadline">0: none.</param>

@@ -8,6 +8,9 @@ internal sealed class Dispatcher(RedisServer server, RedisClient client, Pipelin
 {
     private const int MaxSubscribing = 256;
 
+    /// <summary>Comparing a longer name with the patterns could hold up the event loop.</summary>
+    private const int MaxInlineChannelBytes = 256;
+
     private static readonly Reply Queued = Reply.Simple("QUEUED");
 
     private readonly Transaction _transaction = client.Transaction;
@@ -152,7 +155,7 @@ internal sealed class Dispatcher(RedisServer server, RedisClient client, Pipelin
                 return Reply.Ok;
             case "SUBSCRIBE" or "PSUBSCRIBE" or "UNSUBSCRIBE" or "PUNSUBSCRIBE":
                 return Subscribe(Copy(request));
-            case "PUBLISH":
+            case "PUBLISH" when request[1].Length <= MaxInlineChannelBytes:
                 pipeline.AddMessage(request[1], request[2]);
                 return null;
             case "PING" when request.Length == 1 && _subscribing is null && !client.IsSubscribed:

@@ -18,8 +18,8 @@ internal sealed class Pipeline(RedisServer server, RedisClient client, Action wa
     /// <summary>The size of the replies that may wait for those of an earlier partition.</summary>
     private const int MaxBacklogBytes = 256 * 1024;
 
-    /// <summary>How many messages and subscribers one call may serve, so that other clients get their turn.</summary>
-    private const int MaxDeliveries = 8192;
+    /// <summary>How long one call may publish. Each message is compared with every pattern, and queued for every subscriber.</summary>
+    private static readonly TimeSpan MaxPublishTime = TimeSpan.FromMilliseconds(1);
 
     private readonly List<Slot> _slots = [];
     private int _head;
@@ -108,11 +108,11 @@ internal sealed class Pipeline(RedisServer server, RedisClient client, Action wa
     /// <summary>Publishes the messages and writes the replies that are next in order.</summary>
     public void Drain(PackedBuffer output, bool isResp3)
     {
-        for (var deliveries = 0; _head < _slots.Count; _head++)
+        for (long? publishingSince = null; _head < _slots.Count; _head++)
         {
             ref var slot = ref Slots[_head];
-            if (slot.IsMessage && deliveries < MaxDeliveries && server.PubSub.Outbox.Room.IsCompleted)
-                deliveries += 1 + Publish(ref slot);
+            if (slot.IsMessage && MayPublish(ref publishingSince))
+                Publish(ref slot);
             if (slot is not { IsAnswered: true, Remote.Status: UnitStatus.Done })
                 break;
             var start = output.Length;
@@ -158,13 +158,18 @@ internal sealed class Pipeline(RedisServer server, RedisClient client, Action wa
             SendRound(first);
     }
 
-    /// <returns>The number of subscribers.</returns>
-    private int Publish(ref Slot slot)
+    private bool MayPublish(ref long? since)
+    {
+        var (time, isFirst) = (server.Statistics.Time, since is null);
+        since ??= time.GetTimestamp();
+        return server.PubSub.Outbox.Room.IsCompleted && (isFirst || time.GetElapsedTime(since.Value) < MaxPublishTime);
+    }
+
+    private void Publish(ref Slot slot)
     {
         var reader = new PackedReader(Units.Written[slot.Start..slot.End]);
         var count = server.PubSub.Publish(reader.ReadText(), reader.ReadText());
         (slot.Local, slot.IsAnswered) = (Reply.Integer(count), true);
-        return count;
     }
 
     private void AwaitRoom(Task room)
