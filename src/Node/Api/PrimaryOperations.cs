@@ -10,9 +10,13 @@ namespace Failover.Node.Api;
 /// <summary>The operations that choose primaries: switchover, forced failover, bootstrap and rebalance. Thread-safe.</summary>
 internal sealed class PrimaryOperations(NodeContext context, RouterClient router)
 {
+    /// <summary>The other voters may be stopping too.</summary>
+    private static readonly TimeSpan LastReadTimeout = TimeSpan.FromSeconds(1);
+
     /// <summary>Switches this node's primaries over to standbys before it stops. Does not wait for dead nodes.</summary>
     public async Task SwitchOverAll(TimeSpan timeout)
     {
+        await LearnLatestPromotions().ConfigureAwait(false);
         if (context.StateCache.State is not { } state)
             return;
         var switchovers =
@@ -135,6 +139,23 @@ internal sealed class PrimaryOperations(NodeContext context, RouterClient router
         }
 
         return Summarize(done);
+    }
+
+    /// <summary>A switchover is acknowledged before its target knows of it, and the operator may stop that node next.</summary>
+    private async Task LearnLatestPromotions()
+    {
+        if (
+            context.StateCache.State is not { } known
+            || !known.VoterConfiguration.IsMajority(context.IsAlive)
+            || !known.Views.Values.Any(view => view.Primary.Node != context.Self && view.InSync.Any(IsLocal))
+        )
+            return;
+        var reading = new RegisterClient(context).Propose(new Change.Confirm(), LastReadTimeout);
+        await ((Task)reading).WaitAsync(LastReadTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (reading is { IsCompletedSuccessfully: true, Result.Outcome: ProposalOutcome.Done { State: { } latest } })
+            context.StateCache.Learn(latest);
+
+        bool IsLocal(ReplicaId replica) => replica.Node == context.Self;
     }
 
     private async Task<ServiceResult<OperationDone>> AskPrimary(

@@ -78,6 +78,7 @@ internal sealed class FormationStateCache
 {
     private readonly TaskCompletionSource<int> _partitions = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _learned = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly Lock _gate = new();
     private volatile int _count;
     private volatile FormationState? _state;
 
@@ -93,11 +94,18 @@ internal sealed class FormationStateCache
     /// <summary>Valid once the partition count is known.</summary>
     public FormationId Formation { get; private set; }
 
+    /// <summary>Keeps the newer state.</summary>
     public void Learn(FormationState state)
     {
-        // First, so that a thread that sees the state can also route keys.
-        LearnPartitions(state);
-        _state = state;
+        lock (_gate)
+        {
+            if (state.Formation == _state?.Formation && state.Version < _state.Version)
+                return;
+            // First, so that a thread that sees the state can also route keys.
+            LearnPartitions(state);
+            _state = state;
+        }
+
         _learned.TrySetResult();
     }
 

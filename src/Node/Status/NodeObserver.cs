@@ -40,6 +40,7 @@ internal sealed class ObserverActor : ReceiveActor
     private readonly NodeObserver _observer;
     private readonly FormationStateCache _stateCache;
     private readonly FailoverMetrics _metrics;
+    private FormationState? _reported;
 
     public ObserverActor(NodeObserver observer, FormationStateCache stateCache, FailoverMetrics metrics)
     {
@@ -60,7 +61,8 @@ internal sealed class ObserverActor : ReceiveActor
 
     private void OnState(FormationState state)
     {
-        var before = _stateCache.State;
+        var before = _reported;
+        _reported = state;
         _stateCache.Learn(state);
         if (before is not null)
             Count(before, state);

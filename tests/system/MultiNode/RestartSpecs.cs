@@ -1,4 +1,5 @@
 using System.Net.Http.Json;
+using Akka.Actor;
 using Failover.Messages;
 using Failover.Node.Api;
 
@@ -49,6 +50,23 @@ public sealed class RestartSpecs : MultiNodeSpec
         Assert.Equal(standby, formation.Primary);
         Assert.Contains(formation.State.History, e => e.Reason == $"{primary} is stopping");
         Assert.Equal(new Epoch(2), formation.View.Epoch);
+    }
+
+    [Fact]
+    public async Task A_node_that_stops_before_it_has_learned_of_its_promotion_hands_over_too()
+    {
+        await using var formation = await StartFormation();
+        await formation.AwaitInSync();
+        var (primary, standby) = (formation.Primary, formation.Standby);
+        var observer = await formation[standby].System.ActorSelection("/user/observer").ResolveOne(Journal.Timeout);
+        ((IInternalActorRef)observer).Suspend();
+
+        Assert.Null((await formation.Operate("monitor1", new Operation.Switchover(null, null))).Refusal);
+        await formation.Stop(standby);
+
+        await formation.ExpectEpochAfter(new Epoch(2));
+        Assert.Equal(primary, formation.Primary);
+        Assert.Contains(formation.State.History, e => e.Reason == $"{standby} is stopping");
     }
 
     [Fact]
