@@ -44,7 +44,8 @@ internal sealed partial class Voter
     /// replica that can take over. The delay keeps this read out of the way of an ordinary failover.
     /// </summary>
     private bool HasAbandonedState =>
-        _acceptor.State.State?.Version > _context.State?.Version && HasFailed(_acceptor.State.AcceptedAt.Proposer);
+        _acceptor.State.State?.Version > (_context.State?.Version ?? 0)
+        && HasFailed(_acceptor.State.AcceptedAt.Proposer);
 
     /// <summary>A peer that was removed from the formation is forgotten soon after it exits.</summary>
     private bool HasFailed(NodeId proposer) =>

@@ -37,6 +37,22 @@ internal static class RecoveryScenarios
             },
         };
 
+    /// <summary>The other voters have accepted the first state, and no new bootstrap begins without the proposer.</summary>
+    public static ScriptedScenario The_proposer_of_a_bootstrap_dies_before_it_announces_the_formation =>
+        new(ThreeNodes, c => c.Write())
+        {
+            DuringBootstrap = c =>
+            {
+                var replies = c.Messages.Hold(m => m.To == c.Monitor && c.A.Acceptor.State is not null);
+                c.Until(() => c.A.Acceptor.State is not null && c.B.Acceptor.State is not null);
+                c.Crash(c.Monitor);
+                replies.Drop();
+
+                c.Within(Ms(5_000), "the other voters learn of the formation", () => c.A.Process!.State is not null);
+                c.Restart(c.Monitor);
+            },
+        };
+
     /// <summary>The promotion was decided on the log of the earlier process.</summary>
     public static ScriptedScenario The_target_of_a_switchover_restarts_with_a_shorter_log => new(ThreeNodes, c =>
         {
