@@ -25,5 +25,11 @@ internal static class BackupLinks
         || (group != Expiring && key.StartsWith("\u001Fbase64 ", StringComparison.Ordinal));
 
     /// <summary>CRC-32C of the key's UTF-16 code units.</summary>
-    public static uint To(string key) => ~key.Aggregate(uint.MaxValue, (crc, unit) => BitOperations.Crc32C(crc, unit));
+    public static uint To(string key)
+    {
+        var crc = uint.MaxValue;
+        foreach (var unit in key)
+            crc = BitOperations.Crc32C(crc, unit);
+        return ~crc;
+    }
 }

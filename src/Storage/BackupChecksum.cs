@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Globalization;
 using Failover.Storage.Disk;
 
@@ -10,10 +11,17 @@ namespace Failover.Storage;
 /// </remarks>
 internal static class BackupChecksum
 {
+    private const int MaxDigits = 10;
+
     private static ReadOnlySpan<byte> Field => ",\"crc\":"u8;
 
-    /// <summary>The text that closes a line whose other fields have this checksum.</summary>
-    public static string End(uint checksum) => string.Create(CultureInfo.InvariantCulture, $",\"crc\":{checksum}}}");
+    /// <summary>Continues a line whose other fields have this checksum.</summary>
+    public static void WriteField(IBufferWriter<byte> line, uint checksum)
+    {
+        line.Write(Field);
+        checksum.TryFormat(line.GetSpan(MaxDigits), out var length, provider: CultureInfo.InvariantCulture);
+        line.Advance(length);
+    }
 
     /// <returns>Null if the line does not end with a checksum.</returns>
     public static bool? Matches(ReadOnlySpan<byte> line) =>

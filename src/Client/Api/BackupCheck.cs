@@ -53,7 +53,12 @@ internal sealed class BackupCheck
         var isLinked = line.First ? _last?.Next is null : _last?.Next == BackupLinks.To(line.Key);
         _keyAfterGap ??= isLinked ? null : line.Key;
         _hasGaps = !line.First && (_hasGaps || !isLinked);
-        _groups.UnionWith(BackupLinks.Groups.Where(group => BackupLinks.IsIn(group, line.Key, line.Ttl is not null)));
+        foreach (var group in BackupLinks.Groups)
+        {
+            if (BackupLinks.IsIn(group, line.Key, line.Ttl is not null))
+                _groups.Add(group);
+        }
+
         HighestVersion = Math.Max(HighestVersion, line.Version ?? 0);
         _last = line;
         Count += line.Part > 1 || line.IsReserved ? 0 : 1;

@@ -55,7 +55,7 @@ internal sealed class ImportFile : IDisposable
                 $"{_name} is compressed; use `zcat FILE | failover import -`; nothing was applied"
             );
         _file.Position = 0;
-        var input = PipeReader.Create(_file, new(leaveOpen: true));
+        var input = PipeReader.Create(_file, new(bufferSize: 64 << 10, leaveOpen: true));
         return MarkParts(MapLine.ReadAsync(input, _name, ignoreUnknownFields, ignoreChecksums, cancel), cancel);
     }
 

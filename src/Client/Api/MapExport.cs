@@ -8,6 +8,8 @@ namespace Failover.Client.Api;
 /// <summary>Reads the whole map as lines that <see cref="MapLine"/> understands.</summary>
 internal static class MapExport
 {
+    private const int BufferChars = 32 << 10;
+
     /// <param name="replica">A node whose replicas are read instead of the primaries, which needs no majority.</param>
     /// <returns>The number of keys, excluding reserved ones.</returns>
     /// <exception cref="CommandException">The file does not hold the whole map.</exception>
@@ -25,14 +27,8 @@ internal static class MapExport
         try
         {
             await using var body = await api.Client.OpenAsync(node, $"/state/export?linked=true{source}", cancel);
-            using var lines = new StreamReader(body);
-            var count = 0L;
-            while (await lines.ReadLineAsync(cancel) is { } line)
-            {
-                await to.WriteLineAsync(line.AsMemory(), cancel);
-                count += BeginsKey(line) ? 1 : 0;
-            }
-            return count;
+            using var text = new StreamReader(body, bufferSize: BufferChars);
+            return await CopyLinesAsync(text, to, cancel);
         }
         catch (HttpRequestException e) when (e.StatusCode == HttpStatusCode.NotFound && replica is not null)
         {
@@ -44,13 +40,44 @@ internal static class MapExport
         }
     }
 
+    /// <summary>Writes only whole lines, as many at once as have arrived.</summary>
+    private static async Task<long> CopyLinesAsync(TextReader from, TextWriter to, CancellationToken cancel)
+    {
+        var (buffer, length, keys) = (new char[BufferChars], 0, 0L);
+        while (await from.ReadAsync(buffer.AsMemory(length), cancel) is > 0 and var read)
+        {
+            var end = buffer.AsSpan(length, read).LastIndexOf('\n') is >= 0 and var feed ? length + feed + 1 : 0;
+            length += read - end;
+            if (end > 0)
+            {
+                keys += CountKeys(buffer.AsSpan(0, end - 1));
+                await to.WriteAsync(buffer.AsMemory(0, end), cancel);
+                Array.Copy(buffer, end, buffer, 0, length);
+            }
+            else if (length == buffer.Length)
+                Array.Resize(ref buffer, 2 * length);
+        }
+
+        return length == 0 ? keys : throw new HttpIOException(HttpRequestError.ResponseEnded, "a line is incomplete");
+    }
+
+    private static int CountKeys(ReadOnlySpan<char> lines)
+    {
+        var count = 0;
+        foreach (var line in lines.Split('\n'))
+            count += BeginsKey(lines[line]) ? 1 : 0;
+        return count;
+    }
+
     /// <summary>Parses only possible continuation lines. Reserved keys survive a flush, so counting them would hide an empty store.</summary>
-    private static bool BeginsKey(string line)
+    private static bool BeginsKey(ReadOnlySpan<char> line)
     {
         const string Start = "{\"key\":\"";
-        var name = line.StartsWith(Start, StringComparison.Ordinal) ? line.AsSpan(Start.Length) : [];
-        if (name.IndexOf('"') is > 0 and var end && ReservedKeys.Contains(new Bytes($"{name[..end]}").Span))
+        var name = line.StartsWith(Start) ? line[Start.Length..] : [];
+        if (name.IndexOf('"') is > 0 and var end && ReservedKeys.Contains(new Bytes(name[..end].ToString()).Span))
             return false;
-        return !(line.Contains("\"part\":", StringComparison.Ordinal) && MapLine.Parse(line, out _)?.Part > 1);
+        return !(
+            line.Contains("\"part\":", StringComparison.Ordinal) && MapLine.Parse(line.ToString(), out _)?.Part > 1
+        );
     }
 }

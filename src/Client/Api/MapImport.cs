@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Runtime.InteropServices;
 using System.Text;
 using Failover.Core;
 using Failover.Core.Store;
@@ -61,38 +62,56 @@ internal sealed class MapImport(FormationApi api, int partitions)
     {
         var (count, characters) = (0L, 0);
         var batch = new Dictionary<string, MapLine>(StringComparer.Ordinal);
-        await foreach (var line in lines)
+        // The next batch is read while one is written.
+        var writing = Task.CompletedTask;
+        try
         {
-            if (batch.Count == MaxKeys || characters > MaxCharacters || line.IsPart)
-                await WriteBatch();
-            if (_refused.ContainsKey(line.Key) || line.IsReserved)
-                continue;
-            count += line.HasMore ? 0 : 1;
-            if (line.IsPart)
+            await foreach (var line in lines)
             {
-                _upload = line.Part > 1 ? _upload : Guid.NewGuid();
-                await WriteAsync(new[] { line }, cancel);
-                continue;
+                if (batch.Count == MaxKeys || characters > MaxCharacters || line.IsPart)
+                    await BeginBatch();
+                if (line.IsPart)
+                    await writing;
+                if (_refused.ContainsKey(line.Key) || line.IsReserved)
+                    continue;
+                count += line.HasMore ? 0 : 1;
+                if (line.IsPart)
+                {
+                    _upload = line.Part > 1 ? _upload : Guid.NewGuid();
+                    await WriteAsync(new[] { line }, cancel);
+                    continue;
+                }
+
+                batch[line.Key] = line;
+                characters += line.Key.Length + JsonMarshal.GetRawUtf8Value(line.Value).Length;
             }
 
-            batch[line.Key] = line;
-            characters += line.Key.Length + line.Body.Length;
+            await BeginBatch();
+        }
+        finally
+        {
+            await writing;
         }
 
-        await WriteBatch();
         return count - Expired - _skipped;
 
-        async Task WriteBatch()
+        async Task BeginBatch()
         {
-            await WriteAsync(batch.Values.Where(line => !line.IsTyped).ToList(), cancel);
-            await Parallel.ForEachAsync(
-                batch.Values.Where(line => line.IsTyped).GroupBy(line => HashSlot.PartitionOf(line.Key, partitions)),
-                new ParallelOptions { MaxDegreeOfParallelism = RequestsAtOnce, CancellationToken = cancel },
-                async (part, cancelled) => await WriteAsync(part.ToArray(), cancelled)
-            );
+            await writing;
+            writing = WriteBatchAsync([.. batch.Values], cancel);
             batch.Clear();
             characters = 0;
         }
+    }
+
+    private async Task WriteBatchAsync(MapLine[] batch, CancellationToken cancel)
+    {
+        await WriteAsync(batch.Where(line => !line.IsTyped).ToList(), cancel);
+        await Parallel.ForEachAsync(
+            batch.Where(line => line.IsTyped).GroupBy(line => HashSlot.PartitionOf(line.Key, partitions)),
+            new ParallelOptions { MaxDegreeOfParallelism = RequestsAtOnce, CancellationToken = cancel },
+            async (part, cancelled) => await WriteAsync(part.ToArray(), cancelled)
+        );
     }
 
     /// <summary>Keys with a TTL are written one by one, because a multi-key update cannot set TTLs.</summary>

@@ -113,10 +113,13 @@ internal sealed partial class KeyTable
     /// <param name="budget">Reduced by each leaf and each key.</param>
     public void FindExpired(long now, List<Bytes> keys, ref int budget) => FindExpired(_root, now, keys, ref budget);
 
+    /// <summary>Loads a record into the CPU cache. See <see cref="Prefetch"/>.</summary>
+    public void Touch(ItemAddress at) => _touched += at.Segment == 0 ? 0 : _heap.Touch(at);
+
     private void Touch(ReadOnlySpan<ItemAddress> records)
     {
         foreach (var at in records)
-            _touched += at.Segment == 0 ? 0 : _heap.Touch(at);
+            Touch(at);
     }
 
     private long FindExpired(IndexNode node, long now, List<Bytes> keys, ref int budget)

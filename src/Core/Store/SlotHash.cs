@@ -14,9 +14,10 @@ internal static class SlotHash
         var crc = 0;
         foreach (var value in key)
         {
-            crc ^= value << 8;
-            for (var bit = 0; bit < 8; bit++)
-                crc = ((crc & 0x8000) != 0 ? (crc << 1) ^ 0x1021 : crc << 1) & 0xFFFF;
+            // Eight steps of the division by x^16 + x^12 + x^5 + 1 at once.
+            var high = (crc >> 8) ^ value;
+            high ^= high >> 4;
+            crc = ((crc << 8) ^ (high << 12) ^ (high << 5) ^ high) & 0xFFFF;
         }
 
         return crc % Count;

@@ -33,6 +33,10 @@ internal sealed class ExportLines(StoredMap[] maps, LineFormat format) : IDispos
     private const int PartBytes = 32 << 10;
 
     private static readonly Bytes Placeholder = "0";
+    private static readonly JsonEncodedText KeyName = JsonEncodedText.Encode("key");
+    private static readonly JsonEncodedText ValueName = JsonEncodedText.Encode("value");
+    private static readonly JsonEncodedText VersionName = JsonEncodedText.Encode("version");
+    private static readonly JsonEncodedText TypeName = JsonEncodedText.Encode("type");
 
     private readonly SortedItems _items = new(maps);
 
@@ -109,8 +113,11 @@ internal sealed class ExportLines(StoredMap[] maps, LineFormat format) : IDispos
     {
         if (format != LineFormat.Member)
         {
-            writer.WriteString("key", item.Key.ToString());
-            writer.WritePropertyName("value");
+            if (item.Key.IsText)
+                writer.WriteString(KeyName, item.Key.Span);
+            else
+                writer.WriteString(KeyName, item.Key.ToString());
+            writer.WritePropertyName(ValueName);
         }
         else if (item.Key.IsText)
             writer.WritePropertyName(item.Key.Span);
@@ -125,9 +132,9 @@ internal sealed class ExportLines(StoredMap[] maps, LineFormat format) : IDispos
 
     private static void WriteMetadata(Utf8JsonWriter writer, in Item item, StoredMap map, bool isBackup)
     {
-        writer.WriteNumber("version", item.Version);
+        writer.WriteNumber(VersionName, item.Version);
         if (isBackup && item.Value.Type != DataType.Json)
-            writer.WriteString("type", item.Value.Type.Name);
+            writer.WriteString(TypeName, item.Value.Type.Name);
         if (item.Deadline == 0)
             return;
         writer.WriteNumber("ttl", Math.Max(0.001, new TimeSpan(item.Deadline - map.Time).TotalSeconds));

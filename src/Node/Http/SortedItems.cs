@@ -10,19 +10,24 @@ namespace Failover.Node.Http;
 /// </remarks>
 internal sealed unsafe class SortedItems : IDisposable
 {
-    private const int DigitBytes = 3;
+    private const int DigitBytes = 7;
 
     /// <summary>Fewer entries are sorted by comparing their keys, and so are those that many digits have not told apart.</summary>
     private const int MinRadixEntries = 24;
-    private const int MaxRadixLevels = 32;
+    private const int MaxRadixLevels = 16;
+
+    /// <summary>Items are mostly read in order, and each is somewhere else in memory.</summary>
+    private const int PrefetchedItems = 32;
 
     private readonly (KeyTable Keys, StoredMap Map)[] _tables;
     private readonly Comparison<Entry> _byKey;
     private Entry* _index;
 
     /// <param name="Digit">See <see cref="DigitOf"/>.</param>
-    private record struct Entry(int Table, ItemAddress At, uint Digit = 0) : IComparable<Entry>
+    private record struct Entry(ulong Digit, int Segment, ushort Offset, ushort Table) : IComparable<Entry>
     {
+        public readonly ItemAddress At => new(Segment, Offset);
+
         public readonly int CompareTo(Entry other) => Digit.CompareTo(other.Digit);
     }
 
@@ -56,8 +61,15 @@ internal sealed unsafe class SortedItems : IDisposable
     {
         get
         {
-            var (table, at, _) = new Span<Entry>(_index, Count)[index];
-            return (_tables[table].Keys.ItemAt(at), _tables[table].Map);
+            var entries = new Span<Entry>(_index, Count)[index..];
+            if (index % PrefetchedItems == 0)
+            {
+                foreach (var next in entries[..Math.Min(PrefetchedItems, entries.Length)])
+                    _tables[next.Table].Keys.Touch(next.At);
+            }
+
+            var (keys, map) = _tables[entries[0].Table];
+            return (keys.ItemAt(entries[0].At), map);
         }
     }
 
@@ -74,7 +86,7 @@ internal sealed unsafe class SortedItems : IDisposable
         foreach (var (number, (keys, map)) in _tables.Index())
         {
             foreach (var at in keys.Addresses.Where(at => !keys.Borrow(at).IsExpiredAt(map.Time)))
-                entries[Count++] = new Entry(number, at);
+                entries[Count++] = checked(new Entry(Digit: 0, at.Segment, (ushort)at.Offset, (ushort)number));
         }
 
         Sort(entries[..Count], offset: 0, level: 0);
@@ -106,9 +118,9 @@ internal sealed unsafe class SortedItems : IDisposable
         }
     }
 
-    /// <summary>The first three bytes, padded with zeros, and then the length, capped at four. Digits compare like their keys.</summary>
-    private static uint DigitOf(ReadOnlySpan<byte> rest) =>
-        ((uint)(TreeNode.PrefixOf(rest) >> 32) & ~0xFFu) | (uint)Math.Min(rest.Length, DigitBytes + 1);
+    /// <summary>The first seven bytes, padded with zeros, and then the length, capped at eight. Digits compare like their keys.</summary>
+    private static ulong DigitOf(ReadOnlySpan<byte> rest) =>
+        (TreeNode.PrefixOf(rest) & ~0xFFUL) | (uint)Math.Min(rest.Length, DigitBytes + 1);
 
     private ReadOnlySpan<byte> KeyOf(Entry entry) => _tables[entry.Table].Keys.KeyAt(entry.At);
 }
