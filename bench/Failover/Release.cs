@@ -8,8 +8,8 @@ internal static class Release
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(10);
 
-    /// <param name="commit">Or the path of a <c>failover.dll</c> that is already built.</param>
-    /// <returns>The path of its assembly.</returns>
+    /// <param name="commit">Or the path of a <c>failover</c> command that is already built.</param>
+    /// <returns>The path of its executable.</returns>
     /// <exception cref="InvalidOperationException">The commit is not to be had, or cannot be built; the message says why.</exception>
     public static async Task<string> Build(string commit)
     {
@@ -32,7 +32,7 @@ internal static class Release
         );
         var client = Path.Combine(built.Succeeded().Output.Trim(), "src", "Client");
         return Directory
-            .EnumerateFiles(Path.Combine(client, "bin", "Release"), "failover.dll", SearchOption.AllDirectories)
+            .EnumerateFiles(Path.Combine(client, "bin", "Release"), "failover", SearchOption.AllDirectories)
             .First();
     }
 

@@ -89,7 +89,7 @@ static async Task<bool> Run(IEnumerable<Entrant> all, Measure measure, int round
                 measure switch
                 {
                     Measure.Start => StartTable.Print(rounds, only, stop),
-                    Measure.Restart => RestartTable.Print(rounds, only, stop),
+                    Measure.Restart => RestartTable.Print(rounds, stop),
                     Measure.Footprint => FootprintTable.Print(stop),
                     Measure.Others => WriteTable.Print(Introduce(all, measure, rounds, only), rounds, stop),
                     _ => WorkloadTable.Print(measure, rounds, only, stop),

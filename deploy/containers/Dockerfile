@@ -1,11 +1,12 @@
-# The node and the `failover` command on Microsoft's runtime image. Build it from the repository root:
+# The node and the `failover` command as native executables. Build it from the repository root:
 #   docker build -f deploy/containers/Dockerfile -t failover-node:0.5.0 .
 FROM mcr.microsoft.com/dotnet/sdk:11.0 AS build
+RUN apt-get update && apt-get install -y --no-install-recommends clang
 WORKDIR /source
 COPY . .
-RUN dotnet publish src/Client -c Release -o /opt/failover
+RUN build/native /opt/failover
 
-FROM mcr.microsoft.com/dotnet/aspnet:11.0
+FROM mcr.microsoft.com/dotnet/runtime-deps:11.0
 COPY --from=build /opt/failover /opt/failover
 ENV PATH=/opt/failover:$PATH
 # It has no credentials: mount a directory from `failover init` at /etc/failover, or pass them as settings.
@@ -15,9 +16,5 @@ RUN mkdir /var/lib/failover && chown $APP_UID /var/lib/failover
 VOLUME /var/lib/failover
 USER $APP_UID
 EXPOSE 8080 6380 4053 4054
-# A 16 MiB generation 0 budget keeps garbage collections infrequent, and short even with many keys.
-ENV DOTNET_GCgen0size=0x1000000
-# Keep the JIT compiler's thread: the process aborts if it cannot be restarted.
-ENV DOTNET_TC_BackgroundWorkerTimeoutMs=0xFFFFFFFF
 # As PID 1, the node receives SIGTERM and hands over its primary roles before it exits.
 ENTRYPOINT ["/opt/failover/Failover.Node", "--config", "/etc/failover/node.conf"]

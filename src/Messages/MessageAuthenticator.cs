@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Diagnostics.CodeAnalysis;
 using Akka.Actor;
 using Failover.Core.Membership;
 using Google.Protobuf;
@@ -35,6 +36,7 @@ internal sealed class MessageAuthenticator : IExtension
         public override MessageAuthenticator CreateExtension(ExtendedActorSystem system) => new();
     }
 
+    [DynamicDependency(DynamicallyAccessedMemberTypes.PublicConstructors, typeof(Provider))]
     public static MessageAuthenticator Of(ActorSystem system) => system.WithExtension<MessageAuthenticator, Provider>();
 
     /// <summary>While set, the node's connections drop all messages in both directions. <c>Failover.Testing</c> sets it.</summary>

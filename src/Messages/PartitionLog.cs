@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Akka.Actor;
 using Akka.Event;
 
@@ -23,6 +24,7 @@ internal sealed class PartitionLog(ActorSystem system) : IExtension
         public override PartitionLog CreateExtension(ExtendedActorSystem system) => new(system);
     }
 
+    [DynamicDependency(DynamicallyAccessedMemberTypes.PublicConstructors, typeof(Provider))]
     public static PartitionLog Of(ActorSystem system) => system.WithExtension<PartitionLog, Provider>();
 
     /// <summary>Logs the line and publishes it as an <see cref="OperatorEvent"/>, or only counts it.</summary>

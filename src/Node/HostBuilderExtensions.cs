@@ -69,7 +69,7 @@ public static class HostBuilderExtensions
             ArgumentOutOfRangeException.ThrowIfLessThan(idle, TimeSpan.FromMilliseconds(1), nameof(passivateAfter));
         builder.Services.AddSingleton(
             new PrimaryActorType(name, typeof(TKey), (system, registry, resolver, term) =>
-                Props.Create<EntityShard>(props(system, registry, resolver, term), idle)
+                ActorProps.Of<EntityShard>(props(system, registry, resolver, term), idle)
             )
             {
                 EntityId = entityId,

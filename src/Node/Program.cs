@@ -92,15 +92,7 @@ static async Task<ExitReason> Run(CommandLine commandLine, bool isFirst, Cancell
         ShutdownWatchdog.CallOff();
     await using var app = Builder(commandLine).Build();
     if (isFirst)
-    {
-        await WarmUpFormation.Run(
-            app.Services.GetRequiredService<NodeSettings>(),
-            app.Services.GetRequiredService<HttpAddress>(),
-            app.Logger,
-            asked
-        );
         ShutdownWatchdog.Start();
-    }
 
     // Only here: an application that embeds a node keeps its own settings for the garbage collector.
     if (app.Services.GetRequiredService<NodeSettings>().HasData)

@@ -79,16 +79,6 @@ internal sealed class NodeDirectory : IDisposable
         }
     }
 
-    /// <summary>Guesses, without opening the directory, whether a process has used it and not shut down gracefully.</summary>
-    public static bool MayHaveCrashed(string path)
-    {
-        var (identity, stopped) = (
-            new FileInfo(Path.Combine(path, "node")),
-            new FileInfo(Path.Combine(path, "stopped"))
-        );
-        return identity.Exists && !(stopped.Exists && stopped.LastWriteTimeUtc >= identity.LastWriteTimeUtc);
-    }
-
     private string Stopped => Path.Combine(Root, "stopped");
 
     /// <summary>A small file of the node's own, such as its acceptor's promise.</summary>

@@ -14,7 +14,7 @@ internal static class Cold
     public static async Task<Row> Run(Order order)
     {
         var options = order.Options.ToList();
-        List<Samples> all = [new("cold", CommandLine.Assembly)];
+        List<Samples> all = [new("cold", CommandLine.Executable)];
         if (Release.TakeCommit(options, "--beside") is { } commit)
             all.Add(new($"cold at {commit}", await Release.Build(commit)));
         // This round warms the writer itself, and does not count.

@@ -34,7 +34,7 @@ internal static class Losses
             (row with { Scenario = $"{scenario} at {commit}" }).Write(Console.Out, Console.Error);
         }
 
-        return await Measure(CommandLine.Assembly);
+        return await Measure(CommandLine.Executable);
 
         Task<Row> Measure(string command) =>
             Stage.On(command, [.. options], formation => Run(scenario, order, formation));

@@ -13,7 +13,7 @@ internal static class Stage
     private const int LogLineShown = 300;
 
     public static Task<Row> On(string[] options, Func<LocalFormation, Task<Row>> play) =>
-        On(CommandLine.Assembly, options, play);
+        On(CommandLine.Executable, options, play);
 
     /// <param name="command">The command that starts the nodes.</param>
     public static async Task<Row> On(string command, string[] options, Func<LocalFormation, Task<Row>> play)

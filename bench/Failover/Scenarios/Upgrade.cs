@@ -37,7 +37,9 @@ internal sealed class Upgrade
     {
         var options = order.Options.ToList();
         var from = await Release.Build(Release.TakeCommit(options, "--from") ?? PreviousRelease);
-        var to = Release.TakeCommit(options, "--to") is { } commit ? await Release.Build(commit) : CommandLine.Assembly;
+        var to = Release.TakeCommit(options, "--to") is { } commit
+            ? await Release.Build(commit)
+            : CommandLine.Executable;
         using var tls = options.Remove("--tls") ? new FormationTls() : null;
         return await Stage.On(from, [.. options, .. tls?.UpOptions ?? []], formation =>
             Run(order, formation, from, to)
@@ -85,7 +87,7 @@ internal sealed class Upgrade
     private async Task Finish(int? levelBefore)
     {
         var entry = Stage.Entry(_formation);
-        if (_formation.Command == CommandLine.Assembly)
+        if (_formation.Command == CommandLine.Executable)
             await _formation.Until(
                 entry,
                 c => c.Level() == ProtocolLevel.Newest.Value,

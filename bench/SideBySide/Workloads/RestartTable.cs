@@ -9,26 +9,23 @@ internal static class RestartTable
     private const int Monitor = 0;
     private static readonly TimeSpan Window = TimeSpan.FromSeconds(5);
 
-    public static async Task Print(int rounds, string only, CancellationToken stop)
+    public static async Task Print(int rounds, CancellationToken stop)
     {
         Console.WriteLine($"\nRolling restart, {rounds} rounds\n");
         Console.WriteLine(
-            $"| setting | before, ops/s | during | next {Window.TotalSeconds} s | duration |\n| :--- | ---: | ---: | ---: | ---: |"
+            $"| before, ops/s | during | next {Window.TotalSeconds} s | duration |\n| ---: | ---: | ---: | ---: |"
         );
-        foreach (var setting in StartTable.Settings.Where(s => s.Contains(only, StringComparison.OrdinalIgnoreCase)))
-        {
-            await using var ours = new Ours(speaksRedis: true, "--set", $"failover.{setting}");
-            await ours.Start(stop);
-            List<Round> results = [];
-            while (results.Count < rounds)
-                results.Add(await Measure(ours, stop));
-            Console.WriteLine(
-                $"| {setting} | {Median(r => r.Before):N0} | {Median(r => r.During / r.Before):0.00} "
-                    + $"| {Median(r => r.After / r.Before):0.00} | {Median(r => r.Duration.TotalSeconds):0} s |"
-            );
+        await using var ours = new Ours(speaksRedis: true);
+        await ours.Start(stop);
+        List<Round> results = [];
+        while (results.Count < rounds)
+            results.Add(await Measure(ours, stop));
+        Console.WriteLine(
+            $"| {Median(r => r.Before):N0} | {Median(r => r.During / r.Before):0.00} "
+                + $"| {Median(r => r.After / r.Before):0.00} | {Median(r => r.Duration.TotalSeconds):0} s |"
+        );
 
-            double Median(Func<Round, double> of) => Quantile.Of(results.Select(of), 0.5);
-        }
+        double Median(Func<Round, double> of) => Quantile.Of(results.Select(of), 0.5);
     }
 
     private static async Task<Round> Measure(Ours ours, CancellationToken stop)

@@ -17,8 +17,6 @@ internal static class StartTable
         end
         """;
 
-    public static IEnumerable<string> Settings => ["warm-up=0s", "warm-up=1m"];
-
     public static async Task Print(int rounds, string only, CancellationToken stop)
     {
         Console.WriteLine($"\nStart, {rounds} rounds\n");
@@ -30,29 +28,25 @@ internal static class StartTable
         (string, Func<Ours, int, int, Task<double>>)[] protocols = [("Redis protocol", SetRate), ("HTTP", PutRate)];
         foreach (var (protocol, rate) in protocols)
         {
+            if (!protocol.Contains(only, StringComparison.OrdinalIgnoreCase))
+                continue;
             await JitWarmUp.Run(warm.Processes, () => Task.Run(() => rate(warm, primary, 1), stop));
-            foreach (var setting in Settings)
+            var (first, later, start) = (new double[rounds], new double[rounds], new double[rounds]);
+            for (var round = 0; round < rounds; round++)
             {
-                var name = $"{protocol}, {setting}";
-                if (!name.Contains(only, StringComparison.OrdinalIgnoreCase))
-                    continue;
-                var (first, later, start) = (new double[rounds], new double[rounds], new double[rounds]);
-                for (var round = 0; round < rounds; round++)
+                await using (var cold = new Ours(speaksRedis: true))
                 {
-                    await using (var cold = new Ours(speaksRedis: true, "--set", $"failover.{setting}"))
-                    {
-                        var starting = Stopwatch.StartNew();
-                        var server = await cold.Start(stop);
-                        start[round] = starting.Elapsed.TotalSeconds;
-                        first[round] = await rate(cold, server, FirstSeconds);
-                    }
-
-                    later[round] = await rate(warm, primary, 1);
+                    var starting = Stopwatch.StartNew();
+                    var server = await cold.Start(stop);
+                    start[round] = starting.Elapsed.TotalSeconds;
+                    first[round] = await rate(cold, server, FirstSeconds);
                 }
 
-                var (a, b) = (Quantile.Of(first, 0.5), Quantile.Of(later, 0.5));
-                Console.WriteLine($"| {name} | {a:N0} | {b:N0} | {a / b:0.00} | {Quantile.Of(start, 0.5):0} s |");
+                later[round] = await rate(warm, primary, 1);
             }
+
+            var (a, b) = (Quantile.Of(first, 0.5), Quantile.Of(later, 0.5));
+            Console.WriteLine($"| {protocol} | {a:N0} | {b:N0} | {a / b:0.00} | {Quantile.Of(start, 0.5):0.0} s |");
         }
     }
 

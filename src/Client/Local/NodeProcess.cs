@@ -59,8 +59,7 @@ internal sealed partial record NodeProcess(int Pid, string Directory, string Log
             StandardErrorHandle = output,
             InheritedHandles = [],
         };
-        // The runtime reads these only from its environment; docs/operate/sizing.md explains them.
-        start.Environment.TryAdd("DOTNET_GCgen0size", "0x1000000");
+        // The runtime reads this only from its environment; docs/operate/sizing.md explains it.
         start.Environment.TryAdd("DOTNET_TC_BackgroundWorkerTimeoutMs", "0xFFFFFFFF");
         foreach (var (name, value) in variables)
             start.Environment[name] = value;

@@ -19,12 +19,7 @@ internal sealed class ExternalCommand
     public const string InlineCompletions = "DOTNET_SYSTEM_NET_SOCKETS_INLINE_COMPLETIONS";
 
     /// <summary>Settings for the node's own runtime, which other .NET programs must not inherit.</summary>
-    private static readonly string[] NotInherited =
-    [
-        InlineCompletions,
-        "DOTNET_GCgen0size",
-        "DOTNET_TC_BackgroundWorkerTimeoutMs",
-    ];
+    private static readonly string[] NotInherited = [InlineCompletions, "DOTNET_TC_BackgroundWorkerTimeoutMs"];
 
     /// <summary>How long to wait for a killed process to exit, and for the remaining output after an exit.</summary>
     private static readonly TimeSpan Soon = TimeSpan.FromSeconds(1);

@@ -29,7 +29,7 @@ internal static class DeveloperSettings
         ];
     }
 
-    public static int FreePort()
+    private static int FreePort()
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();

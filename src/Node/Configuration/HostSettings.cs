@@ -27,9 +27,11 @@ internal static class HostSettings
         if (children.Length == 0)
             return section.Value is { } value ? [$"{key}={Plain(value)}"] : [];
         return children.All(c => int.TryParse(c.Key, CultureInfo.InvariantCulture, out _))
-            ? [$"{key}=[{string.Join(", ", children.Select(c => JsonSerializer.Serialize(c.Value)))}]"]
+            ? [$"{key}=[{string.Join(", ", children.Select(c => Quoted(c.Value)))}]"]
             : children.SelectMany(Leaves);
     }
+
+    private static string Quoted(string? value) => value is null ? "null" : $"\"{JsonEncodedText.Encode(value)}\"";
 
     /// <summary>JSON's <c>true</c> comes as <c>True</c>.</summary>
     private static string Plain(string value) => bool.TryParse(value, out var flag) ? (flag ? "true" : "false") : value;

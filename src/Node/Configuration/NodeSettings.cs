@@ -65,7 +65,6 @@ internal sealed record NodeSettings
     /// <summary>Whether the node may serve other machines without credentials.</summary>
     public bool IsInsecure { get; init; }
 
-    public TimeSpan WarmUp { get; init; }
     public required MemoryBudget Memory { get; init; }
     public required TimeSpan ScriptTime { get; init; }
     public required ServiceSettings Service { get; init; }
@@ -186,7 +185,6 @@ internal sealed record NodeSettings
             ScriptTime = failover.Duration("limits.script-time", "10 ms"),
             HugePages = failover.Bool("huge-pages"),
             IsInsecure = failover.Bool("insecure"),
-            WarmUp = failover.Duration("warm-up", "0 s", "1 m"),
             DnsPort = failover.Int("dns.port", 0, 65_535),
             Service = new ServiceSettings(failover.Name("service.name"), failover.Int("service.port", 0, 65_535)),
             Site = site,

@@ -24,7 +24,7 @@ internal sealed class WatchServer : ReceiveActor
             {
                 var watch = open(WatchCodec.DecodeRequest(message.Payload));
                 var stream = new WatchStream(null, [], watch.Read, CancellationToken.None);
-                session = Context.ActorOf(Props.Create<Session>(stream), name);
+                session = Context.ActorOf(ActorProps.Of<Session>(stream), name);
             }
 
             if (!session.IsNobody())

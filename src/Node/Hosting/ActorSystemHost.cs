@@ -1,9 +1,11 @@
+using System.Diagnostics.CodeAnalysis;
 using Akka.Actor;
 using Akka.Cluster.Tools.PublishSubscribe;
 using Akka.DependencyInjection;
 using Akka.Hosting;
 using Failover.Node.Membership;
 using Failover.Node.Services;
+using static System.Diagnostics.CodeAnalysis.DynamicallyAccessedMemberTypes;
 
 namespace Failover.Node.Hosting;
 
@@ -12,6 +14,12 @@ internal sealed class ActorSystemHost : IDisposable
 {
     private readonly Microsoft.Extensions.DependencyInjection.ServiceProvider _container;
 
+    // The configuration names these types, so a native build must keep them.
+    [DynamicDependency(PublicConstructors, typeof(ActorLog))]
+    [DynamicDependency(PublicConstructors, typeof(TimerThread))]
+    [DynamicDependency(PublicConstructors, typeof(LoopTransport))]
+    [DynamicDependency(PublicConstructors, typeof(LoopDispatcherConfigurator))]
+    [DynamicDependency(PublicConstructors, typeof(Akka.Streams.Serialization.StreamRefSerializer))]
     public ActorSystemHost(
         NodeSettings settings,
         ApplicationServices application,

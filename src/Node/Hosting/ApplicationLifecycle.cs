@@ -98,7 +98,7 @@ internal sealed partial class ApplicationLifecycle(
             !registry.TryRegister(actor.Key, proxy)
             || (
                 application != registry
-                && !application.TryRegister(actor.Key, runtime.System.ActorOf(Props.Create<SenderBridge>(proxy)))
+                && !application.TryRegister(actor.Key, runtime.System.ActorOf(ActorProps.Of<SenderBridge>(proxy)))
             )
         )
             throw new ArgumentException($"two actors have the key {actor.Key}: {actor.Name} needs a different key");
@@ -165,7 +165,7 @@ internal sealed partial class ApplicationLifecycle(
         if (settings is null && services.IsEmpty)
             return runtime.StartCritical(
                 // The overload that takes an expression would compile it for each partition.
-                Props.Create<NoApplicationActor>(_settings.Node, partition, runtime.Directory),
+                ActorProps.Of<NoApplicationActor>(_settings.Node, partition, runtime.Directory),
                 ActorNames.Following(partition)
             );
 

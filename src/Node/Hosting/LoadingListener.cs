@@ -5,8 +5,8 @@ using Failover.Storage;
 namespace Failover.Node.Hosting;
 
 /// <summary>
-/// Stands in for the HTTP interface while the node warms up or reads its data directory, so that a liveness probe does not kill
-/// it. It starts only if that takes a while.
+/// Stands in for the HTTP interface while the node reads its data directory, so that a liveness probe does not kill it.
+/// It starts only if that takes a while.
 /// </summary>
 internal sealed partial class LoadingListener : IAsyncDisposable
 {
@@ -16,7 +16,7 @@ internal sealed partial class LoadingListener : IAsyncDisposable
 
     private readonly CancellationTokenSource _loaded = new();
     private readonly NodeSettings _settings;
-    private readonly Func<string> _activity;
+    private readonly LoadProgress _progress;
     private readonly ILogger _log;
     private readonly Task _running;
 
@@ -27,28 +27,14 @@ internal sealed partial class LoadingListener : IAsyncDisposable
         TimeProvider time,
         ILogger log
     )
-        : this(
-            settings,
-            http,
-            () => $"loading its data: {progress.Fraction * 100:0}% of {progress.TotalBytes >> 20} MiB",
-            time,
-            log
-        ) { }
-
-    /// <param name="activity">Returns the current start-up step and its progress. <c>failover up</c> keeps waiting while the text changes.</param>
-    public LoadingListener(
-        NodeSettings settings,
-        HttpAddress http,
-        Func<string> activity,
-        TimeProvider time,
-        ILogger log
-    )
     {
-        (_settings, _activity, _log) = (settings, activity, log);
+        (_settings, _progress, _log) = (settings, progress, log);
         _running = Run(http, time);
     }
 
-    private string Status => $"{_settings.Node} is {_activity()}";
+    /// <summary><c>failover up</c> keeps waiting while it changes.</summary>
+    private string Status =>
+        $"{_settings.Node} is loading its data: {_progress.Fraction * 100:0}% of {_progress.TotalBytes >> 20} MiB";
 
     /// <summary>Releases the port.</summary>
     public async ValueTask DisposeAsync()
@@ -81,6 +67,7 @@ internal sealed partial class LoadingListener : IAsyncDisposable
         builder.WebHost.UseKestrelCore().ConfigureKestrel(http.ListenWhileLoading);
         builder.Services.AddSingleton<IHostLifetime, NestedHostLifetime>();
         builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = DrainFor);
+        JsonMetadata.AddTo(builder.Services);
         var server = builder.Build();
         server.Run(Answer);
         try
@@ -99,7 +86,10 @@ internal sealed partial class LoadingListener : IAsyncDisposable
     {
         context.Response.Headers.Connection = "close";
         if (context.Request.Path.Value?.EndsWith("/liveness", StringComparison.Ordinal) == true)
-            return context.Response.WriteAsJsonAsync(new ProcessDocument("alive", _settings.Node.Value));
+            return context.Response.WriteAsJsonAsync(
+                new("alive", _settings.Node.Value),
+                Documents.Default.ProcessDocument
+            );
         // nginx retries by status code only, and it is not safe to retry every 503. A node sends 502 for no other reason.
         var status = context.Request.Headers["Failover-Loading-Status"] == "502" ? 502 : 503;
         context.Response.Headers["Failover-Loading"] = "true";

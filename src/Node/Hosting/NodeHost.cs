@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using System.Runtime.CompilerServices;
 using Akka;
 using Akka.Actor;
 using Failover.Core.Memory;
@@ -96,7 +97,7 @@ internal sealed partial class NodeHost(
             );
         }
 
-        if (settings.HasData && settings.Redis.Port > 0)
+        if (RuntimeFeature.IsDynamicCodeSupported && settings.HasData && settings.Redis.Port > 0)
             _ = Task.Run(
                 new RedisExecutor(RedisConnections.LimitsOf(settings, memory)) { IsDetached = true }.WarmUp,
                 cancellationToken
@@ -104,8 +105,12 @@ internal sealed partial class NodeHost(
         remoting.Restore(_disk);
         _system = StartSystem();
         remoting.Follow(_system);
-        WarmUp.Run(_system);
-        WarmUp.PrepareHosts(_system);
+        if (RuntimeFeature.IsDynamicCodeSupported)
+        {
+            WarmUp.Run(_system);
+            WarmUp.PrepareHosts(_system);
+        }
+
         var loading = new LoadProgress(settings.Memory);
         await using (new LoadingListener(settings, http, loading, TimeProvider.System, _log))
             _actors = new NodeActors(
@@ -148,10 +153,13 @@ internal sealed partial class NodeHost(
             LoopDispatcher.LoopOf(_system, LoopDispatcher.Data)
         );
         var sources = _service.Sources;
-        _system.ActorOf(Props.Create<WatchServer>(new Func<WatchRequest, LocalWatch>(sources.Local)), WatchServer.Name);
+        _system.ActorOf(
+            ActorProps.Of<WatchServer>(new Func<WatchRequest, LocalWatch>(sources.Local)),
+            WatchServer.Name
+        );
         if (settings.Redis.Port > 0)
             _system.ActorOf(PeerMessages.Connect(_actors.Context, _actors.PubSub), PeerMessages.Name);
-        _system.ActorOf(Props.Create<QuarantineWatch>(), "quarantine-watch");
+        _system.ActorOf(ActorProps.Of<QuarantineWatch>(), "quarantine-watch");
         var cluster = Akka.Cluster.Cluster.Get(_system);
         (_system.Scheduler as TimerThread)?.IsClusterSettled = new SettledCluster(
             () => cluster.State,

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using Akka.Actor;
@@ -14,7 +15,7 @@ namespace Failover.Node.Hosting;
 
 /// <summary>
 /// Simulates a three-node failover in memory before the first real one. .NET compiles much of the code on first use, and JIT compilation
-/// would otherwise dominate the time of a promotion.
+/// would otherwise dominate the time of a promotion. A native build does not need it.
 /// </summary>
 /// <remarks>
 /// It uses the production components and message serialization, with a simulated clock, network and disk: messages arrive at once, and time
@@ -59,6 +60,7 @@ internal sealed class WarmUp
     }
 
     /// <summary>Loads the code that reacts to a failover on a real node, and that cannot run here without side effects.</summary>
+    [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "Trimmed code needs no preparation.")]
     public static void PrepareHosts(ActorSystem system)
     {
         const BindingFlags Declared =

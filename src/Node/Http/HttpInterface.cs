@@ -48,9 +48,7 @@ internal static class HttpInterface
         });
         // Lets the application add its own metrics to /metrics.
         services.AddSingleton(provider => provider.GetRequiredService<MetricsRegistry>().Create);
-        services.ConfigureHttpJsonOptions(json =>
-            json.SerializerOptions.TypeInfoResolverChain.Insert(0, Documents.Default)
-        );
+        JsonMetadata.AddTo(services);
         // Clients of earlier releases read OpenAPI 3.1. This comes first, so that an application's own choice overrides it.
         services.Insert(
             0,

@@ -8,7 +8,7 @@ namespace Failover.Node.Http;
 /// <param name="Detail">One human-readable sentence; never a stack trace.</param>
 internal sealed record Problem(int Status, string Reason, string Detail) : IResult, IStatusCodeHttpResult
 {
-    /// <summary>Further members of the document.</summary>
+    /// <summary>Further members of the document. <see cref="JsonMetadata"/> must know their types.</summary>
     public Dictionary<string, object?> Members { get; init; } = [];
 
     int? IStatusCodeHttpResult.StatusCode => Status;

@@ -76,10 +76,10 @@ internal static class RoleEndpoints
         reasons = [.. reasons, .. degraded];
         var problem = new Problem(503, "unhealthy", string.Join("; ", reasons))
         {
-            Members = { ["node"] = self, ["reasons"] = reasons },
+            Members = { ["node"] = self, ["reasons"] = reasons.ToArray() },
         };
         if (alarms is not null)
-            problem.Members["alarms"] = alarms;
+            problem.Members["alarms"] = alarms.ToArray();
         return problem;
     }
 
@@ -100,7 +100,7 @@ internal static class RoleEndpoints
         var health = Views.Store(node.Current, node.Self, settings.Http.RequestTimeout);
         var isUnhealthy = health.Status == "unhealthy";
         response.Headers.RetryAfter = isUnhealthy ? "1" : default(StringValues);
-        return TypedResults.Json(health, statusCode: isUnhealthy ? 503 : 200);
+        return TypedResults.Json(health, Documents.Default.StoreHealth, statusCode: isUnhealthy ? 503 : 200);
     }
 
     /// <summary>Whether the node's event loops respond and its data directory exists. If not, only a restart helps.</summary>

@@ -61,7 +61,7 @@ internal sealed class PartSender : ReceiveActor
     protected override void PostStop() => _rest.Dispose();
 
     private static Props Create(IActorRef receiver, IEnumerable<IWireMessage> parts) =>
-        Props.Create<PartSender>(receiver, parts);
+        ActorProps.Of<PartSender>(receiver, parts);
 
     private static IEnumerable<MapPart> Split(long id, StoredMap map)
     {

@@ -72,7 +72,7 @@ internal sealed class RouterActor : ReceiveActor, IRouterHost
     {
         if (part.Content.Length < part.Length)
         {
-            Context.ActorOf(Props.Create<PartCollector>(true)).Forward(part);
+            Context.ActorOf(ActorProps.Of<PartCollector>(true)).Forward(part);
             return;
         }
 

@@ -1,4 +1,5 @@
 using System.Collections;
+using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using Akka.Actor;
@@ -16,6 +17,7 @@ internal static class Mailboxes
     private const BindingFlags Private = BindingFlags.Instance | BindingFlags.NonPublic;
 
     /// <summary>Null in an application without Akka.Persistence.</summary>
+    [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.NonPublicFields)]
     private static readonly Type? Eventsourced = Type.GetType("Akka.Persistence.Eventsourced, Akka.Persistence");
     private static readonly FieldInfo? PendingEvents = Eventsourced?.GetField("_pendingInvocations", Private);
     private static readonly FieldInfo? CommandStash = Eventsourced?.GetField("_internalStash", Private);

@@ -47,7 +47,7 @@ internal sealed class SenderBridge : ReceiveActor, IWithTimers
         if (canWatch)
             Context.WatchWith(sender, new Ended(sender));
         var name = PendingAsks.IsAsk(sender) ? $"{AskPrefix}{++_asks}" : null;
-        return _relays[sender] = Context.ActorOf(Props.Create<Relay>(sender), name);
+        return _relays[sender] = Context.ActorOf(ActorProps.Of<Relay>(sender), name);
     }
 
     private sealed class Relay(IActorRef target) : UntypedActor

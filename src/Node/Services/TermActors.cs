@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 using Akka.Actor;
 using Akka.Dispatch;
@@ -21,6 +22,7 @@ internal sealed class TermActors : ActorProducerPluginBase, IExtension
     private sealed record Term(WriteFence Fence, RunningHandlers Handlers);
 
     /// <summary>The first call must precede the application's actors: Akka.NET caches the plugins of each actor type.</summary>
+    [DynamicDependency(DynamicallyAccessedMemberTypes.PublicConstructors, typeof(Provider))]
     public static TermActors For(ActorSystem system) => system.WithExtension<TermActors, Provider>();
 
     /// <returns>Null for an actor that belongs to no term.</returns>

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Collections.Concurrent;
+using System.Diagnostics.CodeAnalysis;
 using System.Runtime.Serialization;
 using System.Text;
 using Akka.Actor;
@@ -71,6 +72,7 @@ internal sealed class ReplicaChannel(ExtendedActorSystem system) : IExtension
 
     public IAdvancedScheduler Scheduler => system.Scheduler.Advanced;
 
+    [DynamicDependency(DynamicallyAccessedMemberTypes.PublicConstructors, typeof(Provider))]
     public static ReplicaChannel Of(ActorSystem system) => system.WithExtension<ReplicaChannel, Provider>();
 
     /// <summary>Compiles the generic code for the tables of connections, which the loss of a peer would otherwise compile on the event loop.</summary>

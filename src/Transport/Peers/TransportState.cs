@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Akka.Actor;
 
 namespace Failover.Transport.Peers;
@@ -12,6 +13,7 @@ internal sealed class TransportState : IExtension
 
     public IEnumerable<string> Alarms => new[] { Tls?.Certificate.Problem, Peers?.Alarm }.OfType<string>();
 
+    [DynamicDependency(DynamicallyAccessedMemberTypes.PublicConstructors, typeof(Provider))]
     public static TransportState Of(ActorSystem system) => system.WithExtension<TransportState, Provider>();
 
     private sealed class Provider : ExtensionIdProvider<TransportState>

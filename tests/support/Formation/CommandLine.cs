@@ -10,18 +10,33 @@ public sealed record CommandResult(int ExitCode, string Output, string Error)
         ExitCode == 0 ? this : throw new InvalidOperationException($"exit code {ExitCode}: {Error}{Output}");
 }
 
-/// <summary>Runs the <c>failover</c> command that was built beside this assembly.</summary>
+/// <summary>Runs the <c>failover</c> command under test.</summary>
 public static class CommandLine
 {
-    public static string Assembly { get; } =
+    /// <summary>The Release build of the command, with the node's assemblies.</summary>
+    public static string BuildDirectory { get; } =
         typeof(CommandLine)
             .Assembly.GetCustomAttributes<AssemblyMetadataAttribute>()
-            .Single(a => a.Key == "ClientAssembly")
+            .Single(a => a.Key == "ClientDirectory")
             .Value!;
+
+    /// <summary>The command in <see cref="BuildDirectory"/>, or in the output of <c>build/native</c> if <c>FAILOVER_NATIVE</c> names that.</summary>
+    public static string Executable { get; } =
+        Path.GetFullPath(
+            Path.Combine(
+                Environment.GetEnvironmentVariable("FAILOVER_NATIVE") is { Length: > 0 } native
+                    ? native
+                    : BuildDirectory,
+                "failover"
+            )
+        );
+
+    /// <summary>The node beside <see cref="Executable"/>.</summary>
+    public static string Node { get; } = Path.Combine(Path.GetDirectoryName(Executable)!, "Failover.Node");
 
     /// <summary>Runs one command to its end. It is killed after a minute: a command that hangs is a failure.</summary>
     public static Task<CommandResult> Run(params IEnumerable<string> arguments) =>
-        Run("dotnet", [Assembly, .. arguments], TimeSpan.FromMinutes(1));
+        Run(Executable, [.. arguments], TimeSpan.FromMinutes(1));
 
     /// <summary>Runs any program to its end. It is killed when its time is up.</summary>
     public static async Task<CommandResult> Run(string program, IReadOnlyList<string> arguments, TimeSpan timeout)

@@ -24,13 +24,13 @@ public sealed class LocalFormation : IAsyncDisposable
     public string Directory => _launcher.Directory.Path;
 
     /// <summary>The <c>failover</c> command that starts and stops the nodes: each runs the release of the command that started it.</summary>
-    public string Command { get; set; } = CommandLine.Assembly;
+    public string Command { get; set; } = CommandLine.Executable;
 
     /// <inheritdoc cref="NodeLauncher.Http"/>
     public HttpClient Http => _launcher.Http;
 
     /// <param name="options">Further options of <c>failover up</c>.</param>
-    public static Task<LocalFormation> Start(params string[] options) => StartBy(CommandLine.Assembly, options);
+    public static Task<LocalFormation> Start(params string[] options) => StartBy(CommandLine.Executable, options);
 
     /// <param name="command">See <see cref="Command"/>.</param>
     /// <param name="options">Further options of <c>failover up</c>.</param>
@@ -58,7 +58,7 @@ public sealed class LocalFormation : IAsyncDisposable
     }
 
     public Task<CommandResult> Run(params string[] command) =>
-        CommandLine.Run("dotnet", [Command, .. command, "--dir", Directory], TimeSpan.FromMinutes(2));
+        CommandLine.Run(Command, [.. command, "--dir", Directory], TimeSpan.FromMinutes(2));
 
     public IReadOnlyList<RunningNode> Nodes =>
         JsonSerializer.Deserialize<FormationFile>(File.ReadAllText(Description), JsonSerializerOptions.Web)!.Nodes;

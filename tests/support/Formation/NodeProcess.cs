@@ -12,9 +12,7 @@ public sealed class NodeProcess : IAsyncDisposable
 
     private NodeProcess(int id, string logFile) => (Id, LogFile) = (id, logFile);
 
-    /// <summary>The node's program in the Release build of the command.</summary>
-    public static string[] NodeProgram { get; } =
-    ["dotnet", Path.Combine(Path.GetDirectoryName(CommandLine.Assembly)!, "Failover.Node.dll")];
+    public static string[] NodeProgram { get; } = [CommandLine.Node];
 
     public int Id { get; private set; }
 

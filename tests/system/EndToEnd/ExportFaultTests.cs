@@ -26,7 +26,7 @@ public sealed class ExportFaultTests(StandardFormation standard)
 
         var export = await CommandLine.Run(
             "strace",
-            [.. strace, "dotnet", formation.Command, "export", file, "--force", "--dir", formation.Directory],
+            [.. strace, formation.Command, "export", file, "--force", "--dir", formation.Directory],
             StandardFormation.MaxWait
         );
 

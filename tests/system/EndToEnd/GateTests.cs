@@ -41,9 +41,8 @@ public sealed class GateTests(StandardFormation formations) : IDisposable
 
     private static Process Gate(string node, string grace, string file) =>
         Process.Start(
-            "dotnet",
+            CommandLine.Executable,
             [
-                CommandLine.Assembly,
                 .. (string[])["gate", "--endpoint", node, "--grace", grace, "--"],
                 .. (string[])["sh", "-c", $"sleep 1000 & echo $! > {file}.new; mv {file}.new {file}; wait"],
             ]

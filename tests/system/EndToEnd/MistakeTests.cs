@@ -41,7 +41,7 @@ public sealed class MistakeTests(StandardFormation standard)
     {
         var result = await CommandLine.Run(
             "sh",
-            ["-c", """exec dotnet "$0" put "$(printf 'a\355\240\200')" 1""", CommandLine.Assembly],
+            ["-c", """exec "$0" put "$(printf 'a\355\240\200')" 1""", CommandLine.Executable],
             TimeSpan.FromSeconds(30)
         );
 

@@ -25,6 +25,7 @@ public sealed class ReleaseTests
         );
 
     [Fact]
+    [Trait("Build", "Source")]
     public async Task A_majority_opens_an_older_formation_and_the_missing_node_joins_later()
     {
         // Only app2 is in sync in this fixture.
@@ -46,6 +47,7 @@ public sealed class ReleaseTests
     }
 
     [Fact]
+    [Trait("Build", "Source")]
     public Task Data_of_the_second_release_opens_whole_with_its_log_pipeline() =>
         GoesOn(
             "3f90a65",

@@ -65,7 +65,7 @@ public sealed class SecureClientTests : IDisposable
             openssl pkcs12 -export -in node-0/tls.crt -inkey node-0/tls.key -passout pass: -out node.pfx
             cp -r {{AppContext.BaseDirectory}}/deploy/handlers .
             echo 'port_of() { echo {{port}}; }' > handlers/redis/handler.conf
-            echo '{{folder}}/handlers/redis/become-primary && if [ $FAILOVER_ACTION = promote ]; then dotnet {{CommandLine.Assembly}} put promoted yes; fi' > promote
+            echo '{{folder}}/handlers/redis/become-primary && if [ $FAILOVER_ACTION = promote ]; then {{CommandLine.Executable}} put promoted yes; fi' > promote
             """
         );
         using var redis = Process.Start(
@@ -132,10 +132,7 @@ public sealed class SecureClientTests : IDisposable
     private static async Task GateReports(string url, string reason)
     {
         using var gate = Process.Start(
-            new ProcessStartInfo("dotnet", [CommandLine.Assembly, "gate", "--endpoint", url])
-            {
-                RedirectStandardError = true,
-            }
+            new ProcessStartInfo(CommandLine.Executable, ["gate", "--endpoint", url]) { RedirectStandardError = true }
         )!;
         try
         {

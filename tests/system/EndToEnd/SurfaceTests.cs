@@ -5,6 +5,7 @@ using System.Text.RegularExpressions;
 namespace Failover.EndToEnd;
 
 /// <summary>What users rely on of a running node, with the log pipeline in it. See <see cref="SurfaceList"/>.</summary>
+[Trait("Build", "Source")]
 public sealed partial class SurfaceTests(SurfaceTests.Running running) : IClassFixture<SurfaceTests.Running>
 {
     private readonly LocalFormation _formation = running.Formation;
@@ -61,9 +62,7 @@ public sealed partial class SurfaceTests(SurfaceTests.Running running) : IClassF
     [Fact]
     public async Task Every_option_of_the_nodes_own_program_keeps_its_name()
     {
-        var program = Path.Combine(Path.GetDirectoryName(CommandLine.Assembly)!, "Failover.Node.dll");
-
-        var help = await CommandLine.Run("dotnet", [program, "--help"], MaxWait);
+        var help = await CommandLine.Run(CommandLine.Node, ["--help"], MaxWait);
 
         SurfaceList.Check("node-program.txt", NodeOption.Matches(help.Succeeded().Output).Select(m => m.Value));
     }

@@ -1,6 +1,7 @@
 namespace Failover.EndToEnd;
 
 [Trait("Tier", "Slow")]
+[Trait("Build", "Source")]
 public sealed class ThreadPoolTests
 {
     [Fact]

@@ -23,10 +23,7 @@ public sealed class TokenTests
 
         // The command finds it among the formation's settings, or gets it from a file that Windows has saved.
         (await formation.Run("put", "application-in-sync", "1 app1")).Succeeded();
-        Assert.Equal(
-            "1 app1\n",
-            await With($"\uFEFF{Token}\r", "dotnet", CommandLine.Assembly, "get", "application-in-sync")
-        );
+        Assert.Equal("1 app1\n", await With($"\uFEFF{Token}\r", CommandLine.Executable, "get", "application-in-sync"));
         Assert.Equal(HttpStatusCode.OK, await Ask(Token, Encoding.UTF8));
         Assert.Equal(HttpStatusCode.OK, await Ask(Token, Encoding.Latin1));
         Assert.Equal(HttpStatusCode.Unauthorized, await Ask(Token.Replace('ü', 'ö'), Encoding.Latin1));
@@ -97,13 +94,7 @@ public sealed class TokenTests
         Task<CommandResult> As(string token, params string[] command) =>
             CommandLine.Run(
                 "env",
-                [
-                    $"FAILOVER_TOKEN={token}",
-                    $"FAILOVER_ENDPOINTS={node.Http}",
-                    "dotnet",
-                    CommandLine.Assembly,
-                    .. command,
-                ],
+                [$"FAILOVER_TOKEN={token}", $"FAILOVER_ENDPOINTS={node.Http}", CommandLine.Executable, .. command],
                 MaxWait
             );
 

@@ -9,27 +9,58 @@ public sealed class SourceLauncherTests : IDisposable
 {
     private const string Dotnet = """
         #!/bin/sh
-        echo build >>builds
+        echo "$*" >>builds
         echo started
         read -r _ <finish
         mkdir -p src/Client/bin/Release/net11.0
-        ln -s /bin/echo src/Client/bin/Release/net11.0/failover
+        ln -sf /bin/echo src/Client/bin/Release/net11.0/failover
         """;
 
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(30);
     private readonly DirectoryInfo _root = Directory.CreateTempSubdirectory("failover-");
 
-    public void Dispose() => _root.Delete(recursive: true);
-
-    [Fact]
-    public async Task A_second_command_waits_for_the_first_build_and_reuses_it()
+    public SourceLauncherTests()
     {
         _root.CreateSubdirectory("hocon");
         _root.CreateSubdirectory("deploy/handlers");
         File.Copy(Path.Combine(Repository.Root, "failover"), In("failover"));
-        await File.WriteAllTextAsync(In("Directory.Build.props"), "");
-        await File.WriteAllTextAsync(In("dotnet"), Dotnet);
+        File.WriteAllText(In("Directory.Build.props"), "");
+        File.WriteAllText(In("dotnet"), Dotnet);
         File.SetUnixFileMode(In("dotnet"), UnixFileMode.UserRead | UnixFileMode.UserExecute);
+    }
+
+    public void Dispose() => _root.Delete(recursive: true);
+
+    [Theory]
+    [InlineData("status", false, 1)]
+    [InlineData("--logs", false, 2)]
+    [InlineData("status", true, 2)]
+    public async Task The_log_pipeline_is_built_only_on_request_or_to_update_an_earlier_build(
+        string argument,
+        bool wasBuilt,
+        int builds
+    )
+    {
+        await File.WriteAllTextAsync(In("finish"), "\n");
+        using (var first = Start("up"))
+            await first.WaitForExitAsync().WaitAsync(MaxWait);
+        if (wasBuilt)
+            _root.CreateSubdirectory("src/Logs/bin/Release");
+
+        using var second = Start(argument);
+        await second.WaitForExitAsync().WaitAsync(MaxWait);
+
+        Assert.Equal(
+            ((string[])["-p:LogPipeline=false", "-p:LogPipeline=true"])[..builds],
+            (await File.ReadAllTextAsync(In("builds")))
+                .Split()
+                .Where(word => word.Contains("LogPipeline=", StringComparison.Ordinal))
+        );
+    }
+
+    [Fact]
+    public async Task A_second_command_waits_for_the_first_build_and_reuses_it()
+    {
         using (var fifo = Process.Start("mkfifo", [In("finish")]))
             await fifo.WaitForExitAsync();
 

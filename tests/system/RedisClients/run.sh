@@ -3,7 +3,7 @@
 # Needs Node.js 26 and npm (which fetches the packages of package.json), and Debian's packages of tests/debian-packages*.txt.
 set -eu
 here=$(cd "$(dirname "$0")" && pwd)
-failover=$here/../../../failover
+failover=${FAILOVER_NATIVE:-$here/../../..}/failover
 for program in npm node /usr/bin/python3 php ruby gcc jq redis-cli; do
     command -v $program >/dev/null || { echo "NOT RUN: there is no $program; see tests/debian-packages-full.txt" >&2; exit 2; }
 done

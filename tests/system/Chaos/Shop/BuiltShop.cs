@@ -19,7 +19,7 @@ internal static class BuiltShop
         Directory.CreateDirectory(directory);
         foreach (var file in new FileInfo(Program).Directory!.GetFiles())
         {
-            var precompiled = Path.Combine(Path.GetDirectoryName(CommandLine.Assembly)!, file.Name);
+            var precompiled = Path.Combine(CommandLine.BuildDirectory, file.Name);
             File.Copy(File.Exists(precompiled) ? precompiled : file.FullName, Path.Combine(directory, file.Name));
         }
 

@@ -30,7 +30,7 @@ public sealed class ComposeTests
         foreach (var directory in mounts.Values)
             Directory.CreateDirectory(directory);
         var script =
-            $"failover() {{ dotnet '{CommandLine.Assembly}' \"$@\"; }}\n"
+            $"failover() {{ '{CommandLine.Executable}' \"$@\"; }}\n"
             + ((string)services["init"]!["entrypoint"]![2]!).Replace(
                 " /credentials",
                 $" {root.Path}/credentials",

@@ -49,7 +49,7 @@ public sealed class KubernetesTests(ApiServer server) : IClassFixture<ApiServer>
 
         using var workstation = new TemporaryDirectory();
         await server.Run(
-            $"failover() {{ dotnet '{CommandLine.Assembly}' \"$@\"; }}\nln -s \"$PWD/deploy\" {workstation.Path}; cd {workstation.Path}\n"
+            $"failover() {{ '{CommandLine.Executable}' \"$@\"; }}\nln -s \"$PWD/deploy\" {workstation.Path}; cd {workstation.Path}\n"
                 + GuidePage.Section("kubernetes.md", "Without Helm").Commands
         );
         Assert.Equal(["secret", "token"], (await Secret("failover", "credentials")).Keys);
@@ -178,7 +178,7 @@ public sealed class KubernetesTests(ApiServer server) : IClassFixture<ApiServer>
                 .Single(variable => variable!["valueFrom"]?["secretKeyRef"] is not null);
 
             await using var node = new LoneNode(
-                $"exec env '{token!["name"]}={admin}' {setting}={value} dotnet '{NodeProcess.NodeProgram[1]}' \"$@\"",
+                $"exec env '{token!["name"]}={admin}' {setting}={value} '{CommandLine.Node}' \"$@\"",
                 ["failover.node=node-0", $"akka.remote.dot-netty.tcp.port={remoting}", .. settings]
             );
 

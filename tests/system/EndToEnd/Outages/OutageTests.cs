@@ -141,7 +141,6 @@ public sealed class OutageTests(ITestOutputHelper output)
         string[] start =
         [
             "DOTNET_GCHeapHardLimit=0x8000000",
-            "dotnet",
             formation.Command,
             "start",
             small,

@@ -24,7 +24,7 @@ public sealed class TraceTests
             $"OTEL_EXPORTER_OTLP_ENDPOINT={collector.Url}",
             "OTEL_EXPORTER_OTLP_PROTOCOL=http/protobuf",
             "OTEL_BSP_SCHEDULE_DELAY=100",
-            .. (string[])["dotnet", formation.Command, "start", traced, "--dir", formation.Directory],
+            .. (string[])[formation.Command, "start", traced, "--dir", formation.Directory],
         ];
         (await CommandLine.Run("env", start, MaxWait)).Succeeded();
         var (primary, _) = await formation.Roles();

@@ -14,7 +14,7 @@ public sealed class TraceVariableTests
     {
         await using var collector = await Collector.Start();
         await using var node = new LoneNode(
-            $"export OTEL_EXPORTER_OTLP_ENDPOINT={collector.Url} OTEL_EXPORTER_OTLP_PROTOCOL=http/protobuf {variable}; exec dotnet '{NodeProcess.NodeProgram[1]}' \"$@\""
+            $"export OTEL_EXPORTER_OTLP_ENDPOINT={collector.Url} OTEL_EXPORTER_OTLP_PROTOCOL=http/protobuf {variable}; exec '{CommandLine.Node}' \"$@\""
         );
         using var http = new HttpClient();
         await LoneNode.Until(http, $"http://127.0.0.1:{node.Http}/state");
@@ -34,7 +34,7 @@ public sealed class TraceVariableTests
     {
         await using var collector = await Collector.Start();
         await using var node = new LoneNode(
-            $"export OTEL_EXPORTER_OTLP_ENDPOINT={collector.Url} OTEL_EXPORTER_OTLP_PROTOCOL=http/protobuf OTEL_TRACES_SAMPLER={sampler} OTEL_TRACES_SAMPLER_ARG=0.25; exec dotnet '{NodeProcess.NodeProgram[1]}' \"$@\""
+            $"export OTEL_EXPORTER_OTLP_ENDPOINT={collector.Url} OTEL_EXPORTER_OTLP_PROTOCOL=http/protobuf OTEL_TRACES_SAMPLER={sampler} OTEL_TRACES_SAMPLER_ARG=0.25; exec '{CommandLine.Node}' \"$@\""
         );
         using var http = new HttpClient();
         await LoneNode.Until(http, $"http://127.0.0.1:{node.Http}/primary");

@@ -20,7 +20,6 @@ public sealed class ProgramTests : IDisposable
             "failover.voters=[n1]",
             $"failover.data-dir={_directory["data"]}",
             $"failover.http.port={_http}",
-            "failover.warm-up=0s",
             "akka.cluster.roles=[data, monitor]",
             $"akka.remote.dot-netty.tcp.port={_remoting}",
             $"akka.cluster.seed-nodes=[\"akka.tcp://failover@127.0.0.1:{_remoting}\"]",
