@@ -58,7 +58,10 @@ internal static class MapExport
                 Array.Resize(ref buffer, 2 * length);
         }
 
-        return length == 0 ? keys : throw new HttpIOException(HttpRequestError.ResponseEnded, "a line is incomplete");
+        if (length == 0)
+            return keys;
+        await to.WriteLineAsync(buffer.AsMemory(0, length), cancel);
+        return keys + CountKeys(buffer.AsSpan(0, length));
     }
 
     private static int CountKeys(ReadOnlySpan<char> lines)

@@ -57,6 +57,26 @@ public sealed class BackupSafetyTests : IDisposable
         Assert.Equal(map, await File.ReadAllTextAsync(file));
     }
 
+    [Fact]
+    public async Task Export_copies_and_counts_lines_of_any_length()
+    {
+        var file = Path.Combine(_directory.Path, "map.jsonl");
+        var map = string.Concat(
+            Enumerable
+                .Range(0, 3_000)
+                .Select(i =>
+                    $"{{\"key\":\"k{i}\",\"value\":\"{new string('é', i % 1_000 == 7 ? 200_000 : i % 50)}\"}}\n"
+                )
+        );
+        await using var node = await FakeNode.StartAsync(r => r.Target == "/cluster" ? Cluster : map);
+
+        (await CommandRun.AgainstAsync(node, "export", file)).Succeeds(
+            $"exported {Client.Api.Backup.Keys(3_000)} to {file}"
+        );
+
+        Assert.Equal(map, await File.ReadAllTextAsync(file));
+    }
+
     [Theory]
     [MemberData(nameof(Altered))]
     public async Task An_altered_backup_is_refused_before_anything_is_written(string[] lines, string why)
