@@ -80,6 +80,9 @@ internal sealed class HostedActor(
             );
     }
 
+    /// <summary>Like a <see cref="Drain"/> that has ended, for an actor that has had no message yet.</summary>
+    public void StartPaused() => (_pauses, _isDrained) = (_pauses + 1, true);
+
     public void OnDrained(Drained drained)
     {
         _isDrained = drained.IsIdle;

@@ -15,6 +15,7 @@ internal sealed class PrimaryActorProxy : ReceiveActor, IWithTimers
 {
     private readonly PrimaryActorSetup _setup;
     private readonly ProxyLinks _links;
+    private readonly DrainRequests _drains;
     private readonly TermActors _terms = TermActors.For(Context.System);
     private readonly Dictionary<PartitionId, Route> _routes = [];
     private readonly Dictionary<IActorRef, HostedActor> _running = [];
@@ -26,7 +27,7 @@ internal sealed class PrimaryActorProxy : ReceiveActor, IWithTimers
     public PrimaryActorProxy(PrimaryActorSetup setup)
     {
         (_setup, _links) = (setup, new ProxyLinks(setup, Context, Dispatch));
-        _unrouted = _links.NewQueue();
+        (_unrouted, _drains) = (_links.NewQueue(), new DrainRequests(_links, Self));
         Receive<ActorMessage>(OnMessage);
         Receive<ActorFlush>(OnFlush);
         Receive<FlushTimedOut>(m => RouteOf(m.Partition).Outbox.OnFlushTimedOut(m.Epoch));
@@ -36,7 +37,8 @@ internal sealed class PrimaryActorProxy : ReceiveActor, IWithTimers
         Receive<VoterEffect.Observed>(OnObserved);
         Receive<PeerAdmitted>(_ => PumpAll());
         Receive<PrimaryActorRun>(OnRun);
-        Receive<DrainActor>(OnDrain);
+        Receive<DrainActor>(m => _drains.Begin(m, _routes.GetValueOrDefault(m.Partition)?.Inbox.Actor));
+        Receive<DrainRequests.Drain>(_drains.OnCancelled);
         Receive<HostedActor.RecallDue>(m => m.Actor.Recall());
         Receive<HostedActor.Recalled>(OnRecalled);
         Receive<HostedActor.Drained>(m => m.Actor.OnDrained(m));
@@ -192,6 +194,7 @@ internal sealed class PrimaryActorProxy : ReceiveActor, IWithTimers
             var handlers = _terms.Begin(Self.Path / name, run.Fence);
             var started = Context.Watch(Context.ActorOf(run.Props, name));
             var actor = _running[started] = new HostedActor(run, started, handlers, _setup, Self);
+            _drains.OnStarted(actor, run.Term.Epoch);
             Change(actor, () => RouteOf(partition).Inbox.Actor = actor);
         }
         catch (Exception refused)
@@ -199,14 +202,6 @@ internal sealed class PrimaryActorProxy : ReceiveActor, IWithTimers
             // The props name a dispatcher that is not configured, for example.
             run.Ended.SetException(refused);
         }
-    }
-
-    private void OnDrain(DrainActor request)
-    {
-        if (_routes.GetValueOrDefault(request.Partition)?.Inbox.Actor is { } actor)
-            actor.Drain(request);
-        else
-            request.Done.SetResult(() => { });
     }
 
     private void OnRecalled(HostedActor.Recalled recalled)

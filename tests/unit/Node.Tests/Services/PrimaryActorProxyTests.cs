@@ -292,6 +292,30 @@ public sealed class PrimaryActorProxyTests : Akka.TestKit.Xunit.TestKit
         ExpectBills([.. Enumerable.Range(5, ParcelQueue.Capacity)]);
     }
 
+    [Theory]
+    [InlineData(1, true)]
+    [InlineData(3, false)]
+    public async Task An_actor_that_starts_during_a_drain_of_its_epoch_gets_no_message_unless_the_move_is_cancelled(
+        long epoch,
+        bool isPaused
+    )
+    {
+        Learned(App1, 1);
+        var drain = new DrainActor(default, HasSuccessor: true, new());
+        _proxy.Tell(drain);
+        var resume = await drain.Done.Task.WaitAsync(RemainingOrDefault);
+        Learned(App1, epoch);
+        _ = Runs();
+        Bills(1);
+        Settled();
+
+        Sys.ActorSelection(_proxy.Path / "billing").Tell(new Bill(0));
+        ExpectBills(isPaused ? 0 : 1);
+        resume();
+
+        ExpectBills(isPaused ? 1 : 0);
+    }
+
     [Fact]
     public void A_message_that_cannot_be_written_is_lost_alone()
     {
