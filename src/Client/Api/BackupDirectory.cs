@@ -34,8 +34,8 @@ internal sealed class BackupDirectory(string path)
         );
 
         // After a FLUSHALL, empty backups would displace all those that have the data.
-        async Task<long> Write(TextWriter writer) =>
-            await MapExport.WriteAsync(api, replica: null, writer, cancel) is > 0 and var keys
+        async Task<long> Write(Stream stream) =>
+            await MapExport.WriteAsync(api, replica: null, stream.Write, cancel) is > 0 and var keys
                 ? keys
                 : throw new CommandException("the formation has no keys, so no backup was stored and none was deleted");
     }

@@ -21,7 +21,7 @@ internal static class BackupFile
     public static async Task<long> SaveAsync(
         string path,
         bool replace,
-        Func<TextWriter, Task<long>> write,
+        Func<Stream, Task<long>> write,
         Func<string, Task>? verify = null
     )
     {
@@ -43,10 +43,10 @@ internal static class BackupFile
         long count;
         try
         {
-            await using (var writer = new StreamWriter(stream, bufferSize: 1 << 16))
+            await using (stream)
             {
-                count = await write(writer);
-                await writer.FlushAsync();
+                count = await write(stream);
+                await stream.FlushAsync();
                 previous?.CopyAccessTo(stream.SafeFileHandle);
                 Sync(() => LocalDisk.Sync(stream.SafeFileHandle, file), Invalid, NotSupported);
             }

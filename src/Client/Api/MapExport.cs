@@ -1,6 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
-using System.Text.Json;
+using System.Text;
 using Failover.Core.Store;
 
 namespace Failover.Client.Api;
@@ -8,15 +8,16 @@ namespace Failover.Client.Api;
 /// <summary>Reads the whole map as lines that <see cref="MapLine"/> understands.</summary>
 internal static class MapExport
 {
-    private const int BufferChars = 32 << 10;
+    private const int BufferBytes = 256 << 10;
 
     /// <param name="replica">A node whose replicas are read instead of the primaries, which needs no majority.</param>
+    /// <param name="write">Receives whole lines in UTF-8.</param>
     /// <returns>The number of keys, excluding reserved ones.</returns>
     /// <exception cref="CommandException">The file does not hold the whole map.</exception>
     public static async Task<long> WriteAsync(
         FormationApi api,
         string? replica,
-        TextWriter to,
+        Action<ReadOnlySpan<byte>> write,
         CancellationToken cancel
     )
     {
@@ -27,8 +28,7 @@ internal static class MapExport
         try
         {
             await using var body = await api.Client.OpenAsync(node, $"/state/export?linked=true{source}", cancel);
-            using var text = new StreamReader(body, bufferSize: BufferChars);
-            return await CopyLinesAsync(text, to, cancel);
+            return await CopyLinesAsync(body, write, cancel);
         }
         catch (HttpRequestException e) when (e.StatusCode == HttpStatusCode.NotFound && replica is not null)
         {
@@ -41,17 +41,21 @@ internal static class MapExport
     }
 
     /// <summary>Writes only whole lines, as many at once as have arrived.</summary>
-    private static async Task<long> CopyLinesAsync(TextReader from, TextWriter to, CancellationToken cancel)
+    private static async Task<long> CopyLinesAsync(
+        Stream from,
+        Action<ReadOnlySpan<byte>> write,
+        CancellationToken cancel
+    )
     {
-        var (buffer, length, keys) = (new char[BufferChars], 0, 0L);
+        var (buffer, length, keys) = (new byte[BufferBytes], 0, 0L);
         while (await from.ReadAsync(buffer.AsMemory(length), cancel) is > 0 and var read)
         {
-            var end = buffer.AsSpan(length, read).LastIndexOf('\n') is >= 0 and var feed ? length + feed + 1 : 0;
+            var end = buffer.AsSpan(length, read).LastIndexOf((byte)'\n') is >= 0 and var feed ? length + feed + 1 : 0;
             length += read - end;
             if (end > 0)
             {
                 keys += CountKeys(buffer.AsSpan(0, end - 1));
-                await to.WriteAsync(buffer.AsMemory(0, end), cancel);
+                write(buffer.AsSpan(0, end));
                 Array.Copy(buffer, end, buffer, 0, length);
             }
             else if (length == buffer.Length)
@@ -60,27 +64,25 @@ internal static class MapExport
 
         if (length == 0)
             return keys;
-        await to.WriteLineAsync(buffer.AsMemory(0, length), cancel);
+        write([.. buffer.AsSpan(0, length), (byte)'\n']);
         return keys + CountKeys(buffer.AsSpan(0, length));
     }
 
-    private static int CountKeys(ReadOnlySpan<char> lines)
+    private static int CountKeys(ReadOnlySpan<byte> lines)
     {
         var count = 0;
-        foreach (var line in lines.Split('\n'))
+        foreach (var line in lines.Split((byte)'\n'))
             count += BeginsKey(lines[line]) ? 1 : 0;
         return count;
     }
 
     /// <summary>Parses only possible continuation lines. Reserved keys survive a flush, so counting them would hide an empty store.</summary>
-    private static bool BeginsKey(ReadOnlySpan<char> line)
+    private static bool BeginsKey(ReadOnlySpan<byte> line)
     {
-        const string Start = "{\"key\":\"";
-        var name = line.StartsWith(Start) ? line[Start.Length..] : [];
-        if (name.IndexOf('"') is > 0 and var end && ReservedKeys.Contains(new Bytes(name[..end].ToString()).Span))
+        var start = "{\"key\":\""u8;
+        var name = line.StartsWith(start) ? line[start.Length..] : [];
+        if (name.IndexOf((byte)'"') is > 0 and var end && ReservedKeys.Contains(name[..end]))
             return false;
-        return !(
-            line.Contains("\"part\":", StringComparison.Ordinal) && MapLine.Parse(line.ToString(), out _)?.Part > 1
-        );
+        return !(line.IndexOf("\"part\":"u8) >= 0 && MapLine.Parse(Encoding.UTF8.GetString(line), out _)?.Part > 1);
     }
 }

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Text;
 using Failover.Client.Api;
 using Failover.Client.Migration;
 using static Failover.Client.Api.Backup;
@@ -46,13 +47,18 @@ internal static class BackupCommands
                         );
                     if (file == Stream)
                     {
-                        await MapExport.WriteAsync(api, node, environment.Out, cancel);
+                        await MapExport.WriteAsync(
+                            api,
+                            node,
+                            lines => environment.Out.Write(Encoding.UTF8.GetString(lines)),
+                            cancel
+                        );
                         return;
                     }
 
                     var path = Path.Combine(environment.WorkingDirectory, file);
-                    var count = await BackupFile.SaveAsync(path, parsed.GetValue(force), writer =>
-                        MapExport.WriteAsync(api, node, writer, cancel)
+                    var count = await BackupFile.SaveAsync(path, parsed.GetValue(force), stream =>
+                        MapExport.WriteAsync(api, node, stream.Write, cancel)
                     );
                     environment.Out.WriteLine($"exported {Keys(count)} to {file}");
                 },

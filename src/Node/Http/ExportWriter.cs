@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.Globalization;
 using System.IO.Pipelines;
-using System.Text.Unicode;
 
 namespace Failover.Node.Http;
 
@@ -10,7 +9,7 @@ namespace Failover.Node.Http;
 internal sealed class ExportWriter(Dictionary<string, Bytes>? lastKeys, bool hasChecksums)
 {
     private const int BatchBytes = 64 << 10;
-    private const int MaxFieldBytes = 32;
+    private const int MaxDigits = 10;
 
     private readonly ArrayBufferWriter<byte> _batch = new();
 
@@ -51,12 +50,10 @@ internal sealed class ExportWriter(Dictionary<string, Bytes>? lastKeys, bool has
             return;
         if (isFirst)
             _batch.Write(First);
-        Utf8.TryWrite(
-            _batch.GetSpan(MaxFieldBytes),
-            CultureInfo.InvariantCulture,
-            $",\"next\":{BackupLinks.To(next.ToString())}",
-            out var length
-        );
+        _batch.Write(",\"next\":"u8);
+        BackupLinks
+            .To(next.ToString())
+            .TryFormat(_batch.GetSpan(MaxDigits), out var length, provider: CultureInfo.InvariantCulture);
         _batch.Advance(length);
         foreach (var group in line.IsLastPart ? BackupLinks.Groups : [])
         {

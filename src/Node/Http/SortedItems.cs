@@ -61,15 +61,10 @@ internal sealed unsafe class SortedItems : IDisposable
     {
         get
         {
-            var entries = new Span<Entry>(_index, Count)[index..];
-            if (index % PrefetchedItems == 0)
-            {
-                foreach (var next in entries[..Math.Min(PrefetchedItems, entries.Length)])
-                    _tables[next.Table].Keys.Touch(next.At);
-            }
-
-            var (keys, map) = _tables[entries[0].Table];
-            return (keys.ItemAt(entries[0].At), map);
+            var entries = new Span<Entry>(_index, Count);
+            Prefetch(entries, index);
+            var (keys, map) = _tables[entries[index].Table];
+            return (keys.ItemAt(entries[index].At), map);
         }
     }
 
@@ -85,16 +80,34 @@ internal sealed unsafe class SortedItems : IDisposable
     {
         foreach (var (number, (keys, map)) in _tables.Index())
         {
-            foreach (var at in keys.Addresses.Where(at => !keys.Borrow(at).IsExpiredAt(map.Time)))
-                entries[Count++] = checked(new Entry(Digit: 0, at.Segment, (ushort)at.Offset, (ushort)number));
+            foreach (var at in keys.Addresses)
+            {
+                if (keys.Borrow(at) is var item && item.IsExpiredAt(map.Time))
+                    continue;
+                var digit = DigitOf(item.Key.Span);
+                entries[Count++] = checked(new Entry(digit, at.Segment, (ushort)at.Offset, (ushort)number));
+            }
         }
 
-        Sort(entries[..Count], offset: 0, level: 0);
+        SortByDigits(entries[..Count], offset: 0, level: 0);
     }
 
     /// <summary>Sorts by one digit of the keys at a time, because a comparison of two keys misses the CPU cache twice.</summary>
+    /// <param name="offset">The keys are equal up to here, and the entries have the digits that follow.</param>
+    private void SortByDigits(Span<Entry> entries, int offset, int level)
+    {
+        entries.Sort();
+        for (int start = 0, end; start < entries.Length; start = end)
+        {
+            for (end = start + 1; end < entries.Length && entries[end].Digit == entries[start].Digit; )
+                end++;
+            if ((byte)entries[start].Digit > DigitBytes)
+                SortTies(entries[start..end], offset + DigitBytes, level + 1);
+        }
+    }
+
     /// <param name="offset">The keys are equal up to here.</param>
-    private void Sort(Span<Entry> entries, int offset, int level)
+    private void SortTies(Span<Entry> entries, int offset, int level)
     {
         if (entries.Length < MinRadixEntries || level == MaxRadixLevels)
         {
@@ -102,20 +115,33 @@ internal sealed unsafe class SortedItems : IDisposable
             return;
         }
 
+        if (LoadDigits(entries, offset) is > DigitBytes / 2 and var common)
+            LoadDigits(entries, offset += common);
+        SortByDigits(entries, offset, level);
+    }
+
+    /// <returns>The number of bytes from the offset on in which all keys are equal.</returns>
+    private int LoadDigits(Span<Entry> entries, int offset)
+    {
         var common = KeyOf(entries[0])[offset..];
-        for (var i = 1; i < entries.Length && !common.IsEmpty; i++)
-            common = common[..common.CommonPrefixLength(KeyOf(entries[i])[offset..])];
-        offset += common.Length;
-        foreach (ref var entry in entries)
-            entry.Digit = DigitOf(KeyOf(entry)[offset..]);
-        entries.Sort();
-        for (int start = 0, end; start < entries.Length; start = end)
+        for (var index = 0; index < entries.Length; index++)
         {
-            for (end = start + 1; end < entries.Length && entries[end].Digit == entries[start].Digit; )
-                end++;
-            if ((byte)entries[start].Digit > DigitBytes)
-                Sort(entries[start..end], offset + DigitBytes, level + 1);
+            Prefetch(entries, index);
+            ref var entry = ref entries[index];
+            var rest = KeyOf(entry)[offset..];
+            entry.Digit = DigitOf(rest);
+            common = common[..common.CommonPrefixLength(rest)];
         }
+
+        return common.Length;
+    }
+
+    private void Prefetch(ReadOnlySpan<Entry> entries, int index)
+    {
+        if (index % PrefetchedItems != 0)
+            return;
+        foreach (var next in entries.Slice(index, Math.Min(PrefetchedItems, entries.Length - index)))
+            _tables[next.Table].Keys.Touch(next.At);
     }
 
     /// <summary>The first seven bytes, padded with zeros, and then the length, capped at eight. Digits compare like their keys.</summary>

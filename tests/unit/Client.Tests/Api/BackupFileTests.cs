@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Runtime.Versioning;
+using System.Text;
 using Failover.Client.Api;
 
 namespace Failover.Client.Tests.Api;
@@ -21,10 +22,10 @@ public sealed class BackupFileTests : IDisposable
         var file = _directory.Write("map", "old");
         await Run("chmod", before, file);
 
-        await BackupFile.SaveAsync(file, replace: true, async writer =>
+        await BackupFile.SaveAsync(file, replace: true, async stream =>
         {
             Assert.Equal("600", await Run("stat", "-c", "%a", _directory[Assert.Single(Names(), n => n != "map")]));
-            return await Write(writer, "new");
+            return await Write(stream, "new");
         });
 
         Assert.Equal(("new", mode), (await File.ReadAllTextAsync(file), await Run("stat", "-c", "%a", file)));
@@ -132,11 +133,11 @@ public sealed class BackupFileTests : IDisposable
     {
         var (file, neighbor) = (_directory["map"], _directory.Write("map.tmp", "mine"));
 
-        await BackupFile.SaveAsync(file, replace: true, async writer =>
+        await BackupFile.SaveAsync(file, replace: true, async stream =>
         {
             await Save("map", "second");
             Assert.Equal("second", await File.ReadAllTextAsync(file));
-            return await Write(writer, "first");
+            return await Write(stream, "first");
         });
 
         Assert.Equal(("first", "mine"), (await File.ReadAllTextAsync(file), await File.ReadAllTextAsync(neighbor)));
@@ -144,14 +145,14 @@ public sealed class BackupFileTests : IDisposable
     }
 
     private Task<long> Save(string name, string content) =>
-        BackupFile.SaveAsync(_directory[name], replace: true, writer => Write(writer, content));
+        BackupFile.SaveAsync(_directory[name], replace: true, stream => Write(stream, content));
 
     private string[] Names() =>
         [.. new DirectoryInfo(_directory.Path).GetFileSystemInfos().Select(entry => entry.Name).Order()];
 
-    private static async Task<long> Write(TextWriter writer, string content)
+    private static async Task<long> Write(Stream stream, string content)
     {
-        await writer.WriteAsync(content);
+        await stream.WriteAsync(Encoding.UTF8.GetBytes(content));
         return 1;
     }
 
