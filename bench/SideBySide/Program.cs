@@ -1,5 +1,5 @@
 // Ours beside etcd, Redis with Sentinel, and Garnet: the same machine, the same run, the same clients. See docs/reference/performance.md.
-//   dotnet run -c Release --project bench/SideBySide -- [disk|memory|commands|tls|start|restart|footprint|kill|freeze|others]… [--rounds N] [--only NAME]
+//   dotnet run -c Release --project bench/SideBySide -- [disk|memory|commands|tls|partitions|bulk|start|restart|footprint|kill|freeze|others]… [--rounds N] [--only NAME]
 //   dotnet run -c Release --project bench/SideBySide -- [kill|cut]… --round-trip MS…
 //   dotnet run -c Release --project bench/SideBySide -- queues [--framework NAME…] [--system NAME…] [--jobs N] [--faults K]
 using System.CommandLine;
@@ -52,6 +52,8 @@ command.SetAction(
                     Measure.Memory,
                     Measure.Commands,
                     Measure.Tls,
+                    Measure.Partitions,
+                    Measure.Bulk,
                     Measure.Start,
                     Measure.Restart,
                     Measure.Footprint,
@@ -90,7 +92,8 @@ static async Task<bool> Run(IEnumerable<Entrant> all, Measure measure, int round
                 {
                     Measure.Start => StartTable.Print(rounds, only, stop),
                     Measure.Restart => RestartTable.Print(rounds, stop),
-                    Measure.Footprint => FootprintTable.Print(stop),
+                    Measure.Footprint => FootprintTable.Print(only, stop),
+                    Measure.Bulk => new BulkTable(rounds, stop).Print(),
                     Measure.Others => WriteTable.Print(Introduce(all, measure, rounds, only), rounds, stop),
                     _ => WorkloadTable.Print(measure, rounds, only, stop),
                 }

@@ -26,13 +26,19 @@ internal enum Measure
     /// <summary>Some of the workloads on disk, with TLS for clients and between servers.</summary>
     Tls,
 
+    /// <summary>Pipelines on disk, with 16 partitions and all clients at one node.</summary>
+    Partitions,
+
+    /// <summary>Pub/sub, <c>KEYS</c>, export and import, beside Redis.</summary>
+    Bulk,
+
     /// <summary>Writes in the first seconds after a start, beside the same formation once it is warm.</summary>
     Start,
 
     /// <summary>Writes during and after a rolling restart, against the rate before it.</summary>
     Restart,
 
-    /// <summary>Resident memory per key, beside Redis.</summary>
+    /// <summary>Resident memory per element, beside Redis.</summary>
     Footprint,
 
     /// <summary>Writes beside products that cannot be configured to give the same guarantee.</summary>

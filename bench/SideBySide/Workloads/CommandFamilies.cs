@@ -1,14 +1,13 @@
-using System.Globalization;
 using Failover.Fixtures;
+using static Failover.Bench.SideBySide.Workloads.CommandTemplates;
 
 namespace Failover.Bench.SideBySide.Workloads;
 
 /// <summary>Each family of Redis commands, on small and on large values. No row changes the size of its data by much.</summary>
-/// <remarks>In a command, <c>#</c> is the operation's number, <c>%</c> a scrambled one, and <c>@N</c> a value of N bytes.</remarks>
 internal static class CommandFamilies
 {
     private const int Small = 1_000;
-    private const int Large = 300_000;
+    private const int Large = ScrambledRange;
 
     public static IReadOnlyList<Workload> All { get; } =
     [
@@ -87,19 +86,11 @@ internal static class CommandFamilies
             .. Collections("RPUSH list", 40, "@30"),
             .. Collections("SADD set", 60, "m#"),
             .. Collections("ZADD zset", 30, "% m#"),
-            .. Each(Small, "SADD ints:#").Select(add => (string[])[.. add, .. Each(150, "10#").SelectMany(m => m)]),
+            .. ManyCollections("SADD ints", Small, 150, "10#"),
             .. Each(Large, "XADD stream #-1 user % action @12"),
             ["XGROUP", "CREATE", "jobs", "g", "$", "MKSTREAM"],
         ];
-        foreach (var batch in commands.Chunk(200))
-        {
-            await server.SendAsync(batch);
-            foreach (var command in batch)
-            {
-                if (server.Read() is ['-', ..] error)
-                    throw new InvalidOperationException($"{command[0]}: {error}");
-            }
-        }
+        await Send(commands, server);
     }
 
     private static Workload Reads(string commands, int keys, int depth = 16) =>
@@ -118,22 +109,5 @@ internal static class CommandFamilies
 
     /// <summary>Many small collections, whose keys end in a number, and a large one.</summary>
     private static IEnumerable<string[]> Collections(string add, int small, string element) =>
-        Each(Small, $"{add}:#")
-            .Select(start => (string[])[.. start, .. Each(small, element).SelectMany(words => words)])
-            .Concat(
-                Each(Large, element)
-                    .Chunk(500)
-                    .Select(some => (string[])[.. add.Split(' '), .. some.SelectMany(words => words)])
-            );
-
-    private static IEnumerable<string[]> Each(int count, string command) =>
-        Enumerable.Range(0, count).Select(n => Words(command, n));
-
-    private static string[] Words(string command, int n) =>
-        Array.ConvertAll(command.Split(' '), word =>
-            word is ['@', .. var length]
-                ? Random.Shared.GetHexString(int.Parse(length, CultureInfo.InvariantCulture))
-                : word.Replace("#", $"{n}", StringComparison.Ordinal)
-                    .Replace("%", $"{n * 7_919L % Large}", StringComparison.Ordinal)
-        );
+        ManyCollections(add, Small, small, element).Concat(OneCollection(add, Large, element));
 }

@@ -1,31 +1,67 @@
-using System.Diagnostics;
+using System.Globalization;
+using System.Net;
 using Failover.Bench.SideBySide.Contestants;
+using Failover.Fixtures;
+using static Failover.Bench.SideBySide.Workloads.CommandTemplates;
 
 namespace Failover.Bench.SideBySide.Workloads;
 
-/// <summary>How much the primary's resident memory grows for each key.</summary>
+/// <summary>How much a new primary's resident memory grows for each element, by type.</summary>
 internal static class FootprintTable
 {
-    private const int Keys = 2_000_000;
+    private const int Million = 1_000_000;
 
-    public static async Task Print(CancellationToken stop)
+    /// <summary>Buffers and free pages return to the system within this time.</summary>
+    private static readonly TimeSpan SettleTime = TimeSpan.FromSeconds(5);
+
+    private static readonly (string Name, int Count, Func<int, IEnumerable<string[]>> Load)[] Rows =
+    [
+        ("a key with a 100-byte value and a TTL", 2 * Million, n => Each(n, "SET key:# @100 EX 3600")),
+        ("a hash of five 20-byte fields", Million, n =>
+            Each(n, "HSET user:# name @20 mail @20 city @20 plan @20 seen @20")
+        ),
+        ("a 20-byte field of one hash", 2 * Million, n => OneCollection("HSET big", n, "field:# @20")),
+        ("an integer in one set", 4 * Million, n => OneCollection("SADD big", n, "#")),
+        ("a member of one sorted set", 2 * Million, n => OneCollection("ZADD big", n, "% member:#")),
+        ("a 30-byte element of one list", 8 * Million, n => OneCollection("RPUSH big", n, "@30")),
+        ("a stream entry with three fields", 2 * Million, n =>
+            Each(n, "XADD big * sensor % temperature 21.5 status ok")
+        ),
+    ];
+
+    public static async Task Print(string only, CancellationToken stop)
     {
-        Console.WriteLine($"\nFootprint, {Keys:N0} keys with 100-byte values\n");
-        Console.WriteLine("| system | empty | loaded | per key |\n| :--- | ---: | ---: | ---: |");
-        await using (var ours = new Ours(speaksRedis: true))
-            await Print("ours", ours, ours.Port, stop);
-        await using var redis = new RedisPair(RedisPair.Always);
-        await Print("Redis", redis, redis.Port, stop);
+        Console.WriteLine(
+            "\n| element | count | ours, bytes | Redis, bytes | ratio |\n| :--- | ---: | ---: | ---: | ---: |"
+        );
+        foreach (var (name, count, load) in Rows.Where(row => row.Name.Contains(only, StringComparison.Ordinal)))
+        {
+            await using var ours = new Ours(speaksRedis: true);
+            await using var redis = new RedisPair(RedisPair.InMemory);
+            var (primary, theirPrimary) = (await ours.Start(stop), await redis.Start(stop));
+            using var us = await RedisConversation.With(new IPEndPoint(IPAddress.Loopback, ours.Port(primary)));
+            using var them = await RedisConversation.With(new IPEndPoint(IPAddress.Loopback, redis.Port(theirPrimary)));
+
+            // The young generation and the connections' buffers are not the elements' cost.
+            var before = await ResidentAfter(Enumerable.Repeat(Each(100, "SET warm:# @1500"), 200).SelectMany(c => c));
+            var after = await ResidentAfter(load(count));
+            var (a, b) = ((after.Ours - before.Ours) / count, (after.Theirs - before.Theirs) / count);
+            Console.WriteLine($"| {name} | {count:N0} | {a:0} | {b:0} | {a / b:0.00} |");
+
+            async Task<(double Ours, double Theirs)> ResidentAfter(IEnumerable<string[]> commands)
+            {
+                await Send(commands, us, them);
+                await Task.Delay(SettleTime, stop);
+                return (Resident(ours.Processes[primary]), Resident(redis.Processes[theirPrimary]));
+            }
+        }
     }
 
-    private static async Task Print(string name, Contestant system, Func<int, int> portOf, CancellationToken stop)
+    /// <summary>Without mapped files, which the processes share.</summary>
+    private static double Resident(int process)
     {
-        var primary = await system.Start(stop);
-        using var process = Process.GetProcessById(system.Processes[primary]);
-        var empty = process.WorkingSet64;
-        new LoadGenerator(Workload.All[0] with { Keys = Keys, Depth = 100 }, portOf(primary)).Run(TimeSpan.Zero);
-        process.Refresh();
-        var loaded = process.WorkingSet64;
-        Console.WriteLine($"| {name} | {empty / 1e6:0} MB | {loaded / 1e6:0} MB | {(loaded - empty) / Keys} bytes |");
+        var line = File.ReadLines($"/proc/{process}/status")
+            .First(l => l.StartsWith("RssAnon:", StringComparison.Ordinal));
+        return 1024 * double.Parse(line["RssAnon:".Length..^"kB".Length], CultureInfo.InvariantCulture);
     }
 }

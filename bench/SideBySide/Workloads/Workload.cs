@@ -51,6 +51,22 @@ internal sealed record Workload(string Name, Func<int, string[][]> Operation)
         new("GET", Get) { Writes = false },
     ];
 
+    public static IReadOnlyList<Workload> WithPartitions { get; } =
+    [
+        new("SET", Set),
+        new("SET, 4 pipelines of 100", Set) { Connections = 4, Depth = 100 },
+        new("INCR, 4 pipelines of 100", n => [
+                ["INCR", $"n{n}"],
+            ]) { Connections = 4, Depth = 100 },
+        new("HSET + EXPIRE, 1 pipeline of 100", Session) { Connections = 1, Depth = 100 },
+        new("GET, 4 pipelines of 100", Get)
+        {
+            Writes = false,
+            Connections = 4,
+            Depth = 100,
+        },
+    ];
+
     /// <summary>Our clients connect to a node that forwards their requests. Those of Redis still connect to its primary.</summary>
     public bool IsAtStandby { get; init; }
 

@@ -16,7 +16,13 @@ internal static class WorkloadTable
         using var tls = measure == Measure.Tls ? new FormationTls() : null;
         await using var ours = new Ours(
             speaksRedis: true,
-            ["--set", $"failover.replication.durability={(onDisk ? "disk" : "memory")}", .. tls?.UpOptions ?? []]
+            [
+                "--set",
+                $"failover.replication.durability={(onDisk ? "disk" : "memory")}",
+                "--partitions",
+                measure == Measure.Partitions ? "16" : "1",
+                .. tls?.UpOptions ?? [],
+            ]
         );
         await using var redis = new RedisPair(onDisk ? RedisPair.Always : RedisPair.InMemory) { Tls = tls };
         var primary = await ours.Start(stop);
@@ -37,6 +43,7 @@ internal static class WorkloadTable
         var workloads = measure switch
         {
             Measure.Tls => Workload.WithTls,
+            Measure.Partitions => Workload.WithPartitions,
             Measure.Commands => CommandFamilies.All,
             _ => Workload.All,
         };
