@@ -5,60 +5,22 @@ using Failover.Core.Consensus;
 using Failover.Core.Detection;
 using Failover.Core.Voting;
 using Failover.Messages;
-using Failover.Node.Membership;
 using Failover.Node.Services;
-using Microsoft.Extensions.Time.Testing;
 
 namespace Failover.Node.Tests.Services;
 
-/// <summary>The proxy of app1. A probe stands for the one of app2.</summary>
-public sealed class PrimaryActorProxyTests : Akka.TestKit.Xunit.TestKit
+public sealed class PrimaryActorProxyTests : PrimaryActorProxyFixture
 {
-    private static readonly NodeId App1 = new("app1");
-    private static readonly NodeId App2 = new("app2");
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(1);
-
     private static readonly PrimaryActorLost Lost = new(default(PartitionId));
-
-    private readonly FakeTimeProvider _time = new();
-    private readonly IActorRef _proxy;
-    private readonly TestProbe _there;
-    private readonly TestProbe _actor;
-    private long _epoch;
-
-    public PrimaryActorProxyTests()
-        : base("akka.scheduler.implementation = \"Akka.TestKit.TestScheduler, Akka.TestKit\"")
-    {
-        (_there, _actor) = (CreateTestProbe(), CreateTestProbe());
-        var directory = new PeerDirectory(Sys);
-        foreach (var node in new[] { App1, App2 })
-            directory.Add(
-                new NodeInfo(node, new Incarnation(1), [NodeInfo.DataRole], "akka://test", "", "127.0.0.1", 1, "1")
-            );
-        var (there, setup) = (
-            _there.Ref,
-            new PrimaryActorSetup(
-                "billing",
-                App1,
-                directory,
-                CreateTestProbe(),
-                new(Timeout, Timeout, Timeout),
-                Timeout
-            )
-            {
-                Time = _time,
-            }
-        );
-        // Both nodes are this system, where the name below /user is the other one's.
-        Sys.ActorOf(Props.Create(() => new Forwarder(there)), ActorNames.Proxy("billing"));
-        _proxy = ChildActorOf(Props.Create(() => new PrimaryActorProxy(setup)), ActorNames.Proxy("billing"));
-    }
-
-    private sealed record Bill(int Number);
 
     private sealed class Unwritable(string? text)
     {
         public int Length => text!.Length;
+    }
+
+    private sealed class Broken : ReceiveActor
+    {
+        public Broken() => throw new InvalidOperationException("no database");
     }
 
     [Fact]
@@ -71,7 +33,7 @@ public sealed class PrimaryActorProxyTests : Akka.TestKit.Xunit.TestKit
         Runs();
 
         ExpectBills(1, 2, 3);
-        _actor.Reply("paid");
+        Actor.Reply("paid");
         ExpectMsg("paid");
     }
 
@@ -80,8 +42,8 @@ public sealed class PrimaryActorProxyTests : Akka.TestKit.Xunit.TestKit
     {
         Learned(App2, 1);
         Bills(1);
-        Assert.Equal(new Epoch(1), _there.ExpectMsg<ActorMessage>().Epoch);
-        Assert.Equal(TestActor, _there.Sender);
+        Assert.Equal(new Epoch(1), There.ExpectMsg<ActorMessage>().Epoch);
+        Assert.Equal(TestActor, There.Sender);
 
         Observed(App2, Verdict.Dead);
         Bills(2, 3);
@@ -89,11 +51,11 @@ public sealed class PrimaryActorProxyTests : Akka.TestKit.Xunit.TestKit
         Runs();
         ExpectBills(2, 3);
 
-        _proxy.Tell(Lost);
+        Proxy.Tell(Lost);
         Bills(4);
         Observed(App2, Verdict.Alive);
         Learned(App2, 3);
-        Assert.Equal(new Epoch(3), _there.FishForMessage<ActorMessage>(_ => true).Epoch);
+        Assert.Equal(new Epoch(3), There.FishForMessage<ActorMessage>(_ => true).Epoch);
     }
 
     [Fact]
@@ -103,10 +65,10 @@ public sealed class PrimaryActorProxyTests : Akka.TestKit.Xunit.TestKit
         Learned(App1, 2);
         Runs();
         Bills(2);
-        var flush = _there.ExpectMsg<ActorFlush>();
+        var flush = There.ExpectMsg<ActorFlush>();
 
-        _proxy.Tell(sent with { Epoch = flush.Epoch, IsReturned = true });
-        _proxy.Tell(flush with { Result = FlushResult.Returned });
+        Proxy.Tell(sent with { Epoch = flush.Epoch, IsReturned = true });
+        Proxy.Tell(flush with { Result = FlushResult.Returned });
 
         ExpectBills(1, 2);
     }
@@ -115,11 +77,11 @@ public sealed class PrimaryActorProxyTests : Akka.TestKit.Xunit.TestKit
     public async Task Neither_a_pause_of_the_primary_nor_its_exit_after_a_switchover_fails_an_ask()
     {
         Learned(App2, 1);
-        var pending = _proxy.Ask<string>(new Bill(1));
-        var (sent, asker) = (_there.ExpectMsg<ActorMessage>(), _there.Sender);
+        var pending = Proxy.Ask<string>(new Bill(1));
+        var (sent, asker) = (There.ExpectMsg<ActorMessage>(), There.Sender);
         Observed(App2, Verdict.Suspected);
 
-        var state = ProxyInputs.Learned(App1, _epoch = 2).State;
+        var state = ProxyInputs.Learned(App1, Epoch = 2).State;
         var switchover = new HistoryEvent(
             2,
             default,
@@ -132,15 +94,15 @@ public sealed class PrimaryActorProxyTests : Akka.TestKit.Xunit.TestKit
             "",
             []
         );
-        _proxy.Tell(new StateLearned(state with { History = [switchover] }));
-        var flush = _there.ExpectMsg<ActorFlush>();
+        Proxy.Tell(new StateLearned(state with { History = [switchover] }));
+        var flush = There.ExpectMsg<ActorFlush>();
         Observed(App2, Verdict.Dead);
-        _proxy.Tell(sent with { Epoch = flush.Epoch, IsReturned = true }, asker);
-        _proxy.Tell(flush with { Result = FlushResult.Returned });
+        Proxy.Tell(sent with { Epoch = flush.Epoch, IsReturned = true }, asker);
+        Proxy.Tell(flush with { Result = FlushResult.Returned });
         _ = Runs();
 
         ExpectBills(1);
-        _actor.Reply("paid");
+        Actor.Reply("paid");
         Assert.Equal("paid", await pending);
     }
 
@@ -152,10 +114,10 @@ public sealed class PrimaryActorProxyTests : Akka.TestKit.Xunit.TestKit
         Runs();
         Bills(2);
 
-        _proxy.Tell(_there.ExpectMsg<ActorFlush>() with { Result = FlushResult.Kept });
+        Proxy.Tell(There.ExpectMsg<ActorFlush>() with { Result = FlushResult.Kept });
         Learned(App2, 3);
 
-        Assert.Equal(new Epoch(3), _there.ExpectMsg<ActorMessage>().Epoch);
+        Assert.Equal(new Epoch(3), There.ExpectMsg<ActorMessage>().Epoch);
     }
 
     [Fact]
@@ -167,7 +129,7 @@ public sealed class PrimaryActorProxyTests : Akka.TestKit.Xunit.TestKit
         Runs();
         Bills(2);
 
-        _proxy.Tell(sent with { Epoch = new Epoch(2), IsReturned = true });
+        Proxy.Tell(sent with { Epoch = new Epoch(2), IsReturned = true });
         Bills(3);
 
         ExpectBills(2, 3);
@@ -178,14 +140,14 @@ public sealed class PrimaryActorProxyTests : Akka.TestKit.Xunit.TestKit
     {
         var sent = SendToApp2();
 
-        _proxy.Tell(sent with { Origin = null });
-        _there.ExpectMsg<ActorMessage>();
-        _proxy.Tell(sent with { Origin = App2 });
+        Proxy.Tell(sent with { Origin = null });
+        There.ExpectMsg<ActorMessage>();
+        Proxy.Tell(sent with { Origin = App2 });
         Settled();
-        _there.ExpectNoMsg(TimeSpan.Zero);
+        There.ExpectNoMsg(TimeSpan.Zero);
         ((TestScheduler)Sys.Scheduler).Advance(Timeout);
 
-        Assert.Equal(App1, _there.ExpectMsg<ActorMessage>().Origin);
+        Assert.Equal(App1, There.ExpectMsg<ActorMessage>().Origin);
     }
 
     [Theory]
@@ -195,17 +157,17 @@ public sealed class PrimaryActorProxyTests : Akka.TestKit.Xunit.TestKit
     public async Task A_pending_ask_fails_when_its_primary(string fate)
     {
         SendToApp2();
-        var pending = _proxy.Ask<object>(new Bill(2));
-        _there.ExpectMsg<ActorMessage>();
+        var pending = Proxy.Ask<object>(new Bill(2));
+        There.ExpectMsg<ActorMessage>();
         Learned(App1, 2);
-        var flush = _there.ExpectMsg<ActorFlush>();
+        var flush = There.ExpectMsg<ActorFlush>();
         Settled();
         Assert.False(pending.IsCompleted);
 
         if (fate == "exits")
             Observed(App2, Verdict.Dead);
         else if (fate == "is interrupted")
-            _proxy.Tell(flush with { Result = FlushResult.Interrupted });
+            Proxy.Tell(flush with { Result = FlushResult.Interrupted });
         else
             ((TestScheduler)Sys.Scheduler).Advance(Timeout);
 
@@ -218,24 +180,24 @@ public sealed class PrimaryActorProxyTests : Akka.TestKit.Xunit.TestKit
     {
         Learned(App1, 1);
         _ = Runs();
-        var pending = _proxy.Ask<string>(new Bill(1));
+        var pending = Proxy.Ask<string>(new Bill(1));
         ExpectBills(1);
 
-        _proxy.Tell(Lost);
+        Proxy.Tell(Lost);
 
         await Assert.ThrowsAsync<OutcomeUnknownException>(() => pending.WaitAsync(RemainingOrDefault));
-        _there.ExpectMsg(new ActorFlush(default, new(1), App1, FlushResult.Restarted));
+        There.ExpectMsg(new ActorFlush(default, new(1), App1, FlushResult.Restarted));
     }
 
     [Fact]
     public async Task A_pending_ask_from_the_applications_own_system_fails_too()
     {
         using var application = ActorSystem.Create("shop");
-        var bridge = Sys.ActorOf(Props.Create<SenderBridge>(_proxy));
+        var bridge = Sys.ActorOf(Props.Create<SenderBridge>(Proxy));
         var caller = application.ActorOf(Props.Create(() => new Forwarder(bridge)));
         Learned(App2, 1);
         var pending = caller.Ask<string>(new Bill(1));
-        _there.ExpectMsg<ActorMessage>();
+        There.ExpectMsg<ActorMessage>();
 
         Observed(App2, Verdict.Dead);
 
@@ -249,13 +211,13 @@ public sealed class PrimaryActorProxyTests : Akka.TestKit.Xunit.TestKit
         Learned(App1, 2);
         Runs();
 
-        _proxy.Tell(new UnauthenticatedMessage(sent));
-        _proxy.Tell(sent with { Manifest = "no type" });
-        _proxy.Tell(sent);
+        Proxy.Tell(new UnauthenticatedMessage(sent));
+        Proxy.Tell(sent with { Manifest = "no type" });
+        Proxy.Tell(sent);
 
         ExpectBills(1);
-        Assert.Equal(TestActor, _actor.Sender);
-        _actor.ExpectNoMsg(TimeSpan.Zero);
+        Assert.Equal(TestActor, Actor.Sender);
+        Actor.ExpectNoMsg(TimeSpan.Zero);
     }
 
     [Fact]
@@ -263,9 +225,9 @@ public sealed class PrimaryActorProxyTests : Akka.TestKit.Xunit.TestKit
     {
         var sent = SendToApp2();
 
-        _proxy.Tell(sent with { Epoch = new Epoch(2), Origin = null });
+        Proxy.Tell(sent with { Epoch = new Epoch(2), Origin = null });
         Settled();
-        _there.ExpectNoMsg(TimeSpan.Zero);
+        There.ExpectNoMsg(TimeSpan.Zero);
         Learned(App1, 2);
         Runs();
 
@@ -278,7 +240,7 @@ public sealed class PrimaryActorProxyTests : Akka.TestKit.Xunit.TestKit
         Learned(App1, 1);
         Bills([.. Enumerable.Range(1, ParcelQueue.Capacity + 2)]);
         Settled();
-        _time.Advance(ParcelQueue.Grace);
+        Time.Advance(ParcelQueue.Grace);
 
         EventFilter
             .Warning(contains: "dropping the oldest")
@@ -302,14 +264,14 @@ public sealed class PrimaryActorProxyTests : Akka.TestKit.Xunit.TestKit
     {
         Learned(App1, 1);
         var drain = new DrainActor(default, HasSuccessor: true, new());
-        _proxy.Tell(drain);
+        Proxy.Tell(drain);
         var resume = await drain.Done.Task.WaitAsync(RemainingOrDefault);
         Learned(App1, epoch);
         _ = Runs();
         Bills(1);
         Settled();
 
-        Sys.ActorSelection(_proxy.Path / "billing").Tell(new Bill(0));
+        Sys.ActorSelection(Proxy.Path / "billing").Tell(new Bill(0));
         ExpectBills(isPaused ? 0 : 1);
         resume();
 
@@ -321,10 +283,10 @@ public sealed class PrimaryActorProxyTests : Akka.TestKit.Xunit.TestKit
     {
         Learned(App2, 1);
 
-        EventFilter.Error(contains: "cannot be serialized").ExpectOne(() => _proxy.Tell(new Unwritable(null)));
+        EventFilter.Error(contains: "cannot be serialized").ExpectOne(() => Proxy.Tell(new Unwritable(null)));
         Bills(1);
 
-        _there.ExpectMsg<ActorMessage>();
+        There.ExpectMsg<ActorMessage>();
     }
 
     [Fact]
@@ -335,8 +297,8 @@ public sealed class PrimaryActorProxyTests : Akka.TestKit.Xunit.TestKit
         var run = Runs(gate);
         Bills(1, 2, 3);
         ExpectBills(1);
-        Sys.ActorSelection(_proxy.Path / "billing").Tell(new Bill(0));
-        _proxy.Tell(Lost);
+        Sys.ActorSelection(Proxy.Path / "billing").Tell(new Bill(0));
+        Proxy.Tell(Lost);
         Bills(4);
         Settled();
 
@@ -357,80 +319,10 @@ public sealed class PrimaryActorProxyTests : Akka.TestKit.Xunit.TestKit
         await Assert.ThrowsAsync<ConfigurationException>(() => Runs(broken.WithDispatcher("unknown")));
 
         var second = Runs();
-        _proxy.Tell("fail");
+        Proxy.Tell("fail");
         Bills(1);
 
         ExpectBills(1);
         Assert.False(second.IsCompleted);
-    }
-
-    private void Bills(params int[] numbers)
-    {
-        foreach (var number in numbers)
-            _proxy.Tell(new Bill(number), TestActor);
-    }
-
-    private void ExpectBills(params int[] numbers)
-    {
-        foreach (var number in numbers)
-            _actor.ExpectMsg(new Bill(number));
-    }
-
-    private ActorMessage SendToApp2()
-    {
-        Learned(App2, 1);
-        Bills(1);
-        return _there.ExpectMsg<ActorMessage>();
-    }
-
-    private void Learned(NodeId primary, long epoch) => _proxy.Tell(ProxyInputs.Learned(primary, _epoch = epoch));
-
-    private void Observed(NodeId node, Verdict verdict) =>
-        _proxy.Tell(new VoterEffect.Observed(node, null, new Assessment(verdict, [], null)));
-
-    /// <returns>Ends with the run.</returns>
-    private Task Runs(SemaphoreSlim? gate = null)
-    {
-        var actor = _actor.Ref;
-        return Runs(Props.Create(() => new Billing(actor, gate)));
-    }
-
-    private Task Runs(Props props)
-    {
-        var run = ProxyInputs.Run(props, _epoch);
-        _proxy.Tell(run);
-        return run.Ended.Task.WaitAsync(RemainingOrDefault);
-    }
-
-    /// <summary>All that was told so far has been looked at.</summary>
-    private void Settled()
-    {
-        var probe = CreateTestProbe();
-        _proxy.Tell(new Identify(null), probe);
-        probe.ExpectMsg<ActorIdentity>();
-    }
-
-    /// <summary>Shows what it gets.</summary>
-    private sealed class Billing : ReceiveActor
-    {
-        public Billing(IActorRef seen, SemaphoreSlim? gate)
-        {
-            Receive<string>(_ => throw new InvalidOperationException("told to"));
-            ReceiveAny(m =>
-            {
-                seen.Forward(m);
-                gate?.Wait();
-            });
-        }
-    }
-
-    private sealed class Broken : ReceiveActor
-    {
-        public Broken() => throw new InvalidOperationException("no database");
-    }
-
-    private sealed class Forwarder : ReceiveActor
-    {
-        public Forwarder(IActorRef target) => ReceiveAny(target.Forward);
     }
 }
