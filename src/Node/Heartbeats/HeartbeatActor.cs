@@ -3,6 +3,7 @@ using System.Runtime.ExceptionServices;
 using Akka.Actor;
 using Akka.Event;
 using Failover.Core.Consensus;
+using Failover.Core.Detection;
 using Failover.Core.Drivers;
 using Failover.Core.Membership;
 using Failover.Core.Replication;
@@ -25,6 +26,9 @@ internal sealed class HeartbeatActor : ReceiveActor, IVoterHost
     private readonly VoterDriver _voter;
     private readonly VoteWriter _writer;
     private readonly Dictionary<NodeId, HeartbeatDialer> _dialers = [];
+
+    /// <summary>The peers whose heartbeat port has accepted a connection, and has not refused one since.</summary>
+    private readonly HashSet<NodeId> _listening = [];
     private readonly Dictionary<PolicyDriver, IActorRef> _policies = [];
     private readonly List<IActorRef> _observers = [];
     private readonly List<IActorRef> _readers = [];
@@ -47,6 +51,7 @@ internal sealed class HeartbeatActor : ReceiveActor, IVoterHost
         );
         _writer = new VoteWriter(setup.Memory, _self);
 
+        Receive<VoterInput.LinkChanged>(OnLinkChanged);
         Receive<VoterInput>(_voter.Tell);
         Receive<RegisterEnvelope>(m => _voter.Tell(new VoterInput.Received(m.From, m.Message)));
         Receive<ProposeChange>(m => _voter.Tell(new VoterInput.Propose(Sender, m.Change, WallNow, m.Timeout)));
@@ -207,6 +212,19 @@ internal sealed class HeartbeatActor : ReceiveActor, IVoterHost
         _setup.Directory.Actor(to, ActorNames.Voter)?.Tell(envelope);
     }
 
+    private void OnLinkChanged(VoterInput.LinkChanged changed)
+    {
+        _voter.Tell(changed);
+        var (node, incarnation, link) = changed;
+        if (_setup.Directory.Find(node)?.Incarnation != incarnation)
+            return;
+        // Only the first refusal counts. The port keeps refusing while the next process starts with another one.
+        if (link == HeartbeatLinkState.Connected)
+            _listening.Add(node);
+        else if (link == HeartbeatLinkState.Refused && _listening.Remove(node))
+            _setup.Directory.OnExited(node);
+    }
+
     private void OnPingReply(ActorIdentity reply)
     {
         if (reply.MessageId is string id && id.Split(' ') is [var node, var sent] && long.TryParse(sent, out var ticks))
@@ -314,6 +332,7 @@ internal sealed class HeartbeatActor : ReceiveActor, IVoterHost
         if (node.Node == _setup.Options.Self)
             return;
         _voter.Tell(new VoterInput.PeerAdmitted(node.Node, node.Incarnation));
+        _listening.Remove(node.Node);
         if (_dialers.Remove(node.Node, out var previous))
             previous.Dispose();
         _dialers[node.Node] = new HeartbeatDialer(

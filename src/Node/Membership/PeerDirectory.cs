@@ -70,6 +70,13 @@ internal sealed class PeerDirectory(ActorSystem system)
     /// <inheritdoc cref="ReplicaChannel.TryAnswer"/>
     public bool TryAnswer(IActorRef receiver, Response answer) => _lines.TryAnswer(receiver, answer);
 
+    /// <inheritdoc cref="ReplicaChannel.OnPeerExited"/>
+    public void OnExited(NodeId node)
+    {
+        if (AddressOf(node) is { } address)
+            _lines.OnPeerExited(address);
+    }
+
     private Address? AddressOf(NodeId node) =>
         Find(node) is { } info ? _addresses.GetOrAdd(info.Address, Address.Parse) : null;
 

@@ -36,6 +36,9 @@ internal sealed class LoopConnection : AssociationHandle
     /// </summary>
     private static readonly TimeSpan ReportLossAfter = TimeSpan.FromMilliseconds(100);
 
+    /// <summary>How long the last messages of a process that has exited may still arrive.</summary>
+    private static readonly TimeSpan CloseAfterExit = TimeSpan.FromMilliseconds(500);
+
     /// <summary>For a connection that is in use, whose proof may wait behind other messages.</summary>
     private static readonly TimeSpan ProofTimeout = TimeSpan.FromSeconds(10);
 
@@ -124,6 +127,9 @@ internal sealed class LoopConnection : AssociationHandle
 #pragma warning restore CS0672
 
     public void Close() => Close(reason: null, isLost: false);
+
+    /// <summary>Closes the connection even if the peer's close never arrives. Akka.Remote would keep sending into it, and not dial the next process.</summary>
+    public void OnPeerExited() => _lines.Scheduler.ScheduleOnce(CloseAfterExit, () => _loop.Post(Close));
 
     /// <summary>Challenges a connection that is in use. It keeps delivering meanwhile, so that nodes see no interruption.</summary>
     public void Reauthenticate()

@@ -151,6 +151,9 @@ internal sealed class ReplicaChannel(ExtendedActorSystem system) : IExtension
 
     public void Add(Address peer, LoopConnection connection) => _dialed[(peer.Host, peer.Port)] = connection;
 
+    /// <inheritdoc cref="LoopConnection.OnPeerExited"/>
+    public void OnPeerExited(Address peer) => Dialed(peer)?.OnPeerExited();
+
     public void Remove(Address peer, LoopConnection connection)
     {
         _dialed.TryRemove(new((peer.Host, peer.Port), connection));
