@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 
@@ -18,6 +19,7 @@ public sealed record RunningNode(
 public sealed class LocalFormation : IAsyncDisposable
 {
     private readonly NodeLauncher _launcher;
+    private readonly ConcurrentQueue<NodeProcess> _killed = [];
 
     private LocalFormation() => _launcher = new(node => Node(node).Http);
 
@@ -57,8 +59,17 @@ public sealed class LocalFormation : IAsyncDisposable
         return result.Succeeded();
     }
 
-    public Task<CommandResult> Run(params string[] command) =>
-        CommandLine.Run(Command, [.. command, "--dir", Directory], TimeSpan.FromMinutes(2));
+    public async Task<CommandResult> Run(params string[] command)
+    {
+        // A killed process counts as running until it has released its ports and files.
+        if (command is ["start" or "up", ..])
+        {
+            await Task.WhenAll(_killed.Select(process => process.WaitForExit()));
+            _killed.Clear();
+        }
+
+        return await CommandLine.Run(Command, [.. command, "--dir", Directory], TimeSpan.FromMinutes(2));
+    }
 
     public IReadOnlyList<RunningNode> Nodes =>
         JsonSerializer.Deserialize<FormationFile>(File.ReadAllText(Description), JsonSerializerOptions.Web)!.Nodes;
@@ -89,7 +100,12 @@ public sealed class LocalFormation : IAsyncDisposable
         );
 
     /// <summary>SIGKILL, at once and without the command line in between.</summary>
-    public void Kill(string node) => ProcessOf(node).Kill();
+    public void Kill(string node)
+    {
+        var process = ProcessOf(node);
+        process.Kill();
+        _killed.Enqueue(process);
+    }
 
     /// <summary>SIGSTOP: the process is frozen, its sockets stay open.</summary>
     public void Freeze(string node) => ProcessOf(node).Freeze();
